@@ -143,7 +143,7 @@ pub use gate::{Entered, FencingGate, StaleToken};
 #[doc(hidden)]
 pub use session::EventObserver as Observer;
 pub use session::{
-    Death, Event, EventObserver, Events, Grant, Heartbeat, LossReason, OverrunPolicy, Stall, Standing,
+    Death, Event, EventObserver, Events, Grant, Heartbeat, LossReason, OverrunPolicy, Stall, Standing, Timing,
 };
 #[cfg(any(test, feature = "test-util"))]
 #[doc(hidden)]

@@ -32,6 +32,7 @@ pub(crate) struct Settings {
     password: Option<String>,
     password_file: Option<PathBuf>,
     has_password_function: bool,
+    renew_every: Option<Duration>,
     connect_timeout: Option<Duration>,
     capabilities: Vec<String>,
     require: Option<String>,
@@ -47,6 +48,7 @@ impl Settings {
         config.namespace = self.namespace.or(config.namespace);
         config.node = self.node.or(config.node);
         config.ttl = self.ttl.or(config.ttl);
+        config.renew_every = self.renew_every.or(config.renew_every);
         config.connect_timeout = self.connect_timeout.or(config.connect_timeout);
         config.crash_detection = self.crash_detection.unwrap_or(config.crash_detection);
         config.capabilities.extend(self.capabilities);

@@ -77,6 +77,17 @@ impl Builder {
         self.set(move |builder| builder.require(scope))
     }
 
+    /// Sets the time between renewals of the session. Default: a third of the time for which a renewal
+    /// is valid, which is also the upper limit.
+    ///
+    /// A shorter period lets the node keep its grants through a longer outage of the store, and costs
+    /// more requests. With a ttl of 10 s, a period of 1 s survives 7.8 s instead of 5.5 s. See
+    /// [`Timing`](crate::Timing). [`connect`](Self::connect) refuses less than 10 ms, and more than a
+    /// third of the ttl.
+    pub fn renew_every(self, period: Duration) -> Self {
+        self.set(move |builder| builder.renew_every(period))
+    }
+
     /// Sets how long [`connect`](Self::connect) keeps retrying when the backend cannot be reached.
     /// Default: 10 s.
     pub fn connect_timeout(self, timeout: Duration) -> Self {

@@ -109,7 +109,7 @@ pub use config::Config;
 
 pub use ha_core::{
     Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat,
-    LossReason, Stall, Token, with_causes,
+    LossReason, Stall, Timing, Token, with_causes,
 };
 pub use ha_core::{
     election, group, inspect, job, lock, memory, moving, partition, probe, rate, slots, steer, store,

@@ -65,6 +65,18 @@ impl CoordinatorBuilder {
         self
     }
 
+    /// Sets the time between renewals of the session. Default: a third of the time for which a renewal
+    /// is valid, which is also the upper limit.
+    ///
+    /// A shorter period lets the node keep its grants through a longer outage of the store, and costs
+    /// more requests. With a ttl of 10 s, a period of 1 s survives 7.8 s instead of 5.5 s. See
+    /// [`Timing`](crate::Timing). [`connect`](Self::connect) refuses less than 10 ms, and more than a
+    /// third of the ttl.
+    pub fn renew_every(mut self, period: Duration) -> Self {
+        self.options.renew_every = Some(period);
+        self
+    }
+
     /// Adds a capability of this node, such as `timers`, for elections that require it.
     pub fn capability(mut self, capability: impl Into<String>) -> Self {
         self.options.capabilities.push(capability.into());

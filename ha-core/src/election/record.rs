@@ -67,6 +67,11 @@ impl Keys {
             record,
         }
     }
+
+    /// Whether this is an election of the user, and not a part of another recipe.
+    pub(super) fn stands_alone(&self) -> bool {
+        self.history.is_some()
+    }
 }
 
 /// The value of a candidate's entry.

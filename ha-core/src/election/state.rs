@@ -15,6 +15,7 @@
 //! `docs/adr/0003-an-election-has-a-record-and-a-tenure.md` gives the reasons for this design.
 
 mod defects;
+mod head_start;
 #[cfg(test)]
 mod tests;
 mod withheld;
@@ -36,10 +37,11 @@ use crate::log;
 use crate::names::{Key, Name};
 use crate::note::Note;
 use crate::session::commands::{Commands, Restraint, Successor};
-use crate::session::{Heartbeats, LossReason};
+use crate::session::{Heartbeats, LossReason, Outage};
 use crate::spi::{Committed, Entry, Listing, Naming, Outcome, Page, Revision, Stamp, Txn, WatchTarget};
 use crate::time::{Instant, Timestamp};
 use crate::view::View;
+use head_start::{Favourite, HeadStart};
 use withheld::Mark;
 
 /// How much later each rank tries than the rank before it. The better candidates may be dead.
@@ -192,6 +194,7 @@ pub(super) struct State {
     mark: Mark,
     handover: Option<Handover>,
     watches: Watches,
+    head_start: HeadStart,
     /// Since when this leader has seen a candidate of higher priority.
     outranked_since: Option<Instant>,
     /// The attempt to join and lead in one commit had a conflict, so the next commit only joins.
@@ -365,10 +368,18 @@ impl Machine for State {
     type Delivery = Delivery;
 
     const OBEYS: bool = true;
+    const HEEDS_OUTAGES: bool = true;
 
     fn obey(&mut self, commands: &Commands) {
         if self.on_drain == OnDrain::StepDown {
             self.restraint = commands.of_node();
+        }
+    }
+
+    fn note_outage(&mut self, outage: Outage) {
+        // Any node will do for the election inside another recipe, and a delay would stop work.
+        if self.keys.stands_alone() {
+            self.head_start.note_outage(outage);
         }
     }
 
@@ -463,6 +474,7 @@ impl State {
             mark: Mark::None,
             handover: None,
             watches: Watches::default(),
+            head_start: HeadStart::default(),
             outranked_since: None,
             joins_first: false,
             last_leadership: 0,
@@ -624,6 +636,7 @@ impl State {
     // Decisions, after each input -----------------------------------------------------------------
 
     fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {
+        self.head_start.note_hold(self.session.hold_until());
         self.session.expire_timers(context.now);
         if self.session.is_down() {
             return;
@@ -659,6 +672,9 @@ impl State {
         let Watches { record, vacant_since, .. } = &mut self.watches;
         if !record.is_known() {
             return;
+        }
+        if let Some(tenure) = record.get(&self.keys.tenure) {
+            self.head_start.note_tenure(tenure);
         }
         let leader = record.get(&self.keys.leader);
         *vacant_since = if leader.is_some() { None } else { vacant_since.or(Some(now)) };
@@ -764,7 +780,8 @@ impl State {
         // A hint may name a successor that the view of the candidates does not show yet.
         let is_alone =
             vacant_since.is_some() && candidates.entries().next().is_none() && self.hint().is_none();
-        if is_alone && !self.joins_first {
+        let gives_way = matches!(self.favourite(), Some(Favourite::Another { until }) if context.now < until);
+        if is_alone && !self.joins_first && !gives_way {
             let (txn, vacancy) = self.with_grant(txn, &candidacy, context);
             self.lead = Lead::Granting { saw_own_entry: false };
             self.pending.commit(Purpose::JoinAndGrant(vacancy), txn, out);
@@ -829,6 +846,10 @@ impl State {
         handover(self.watches.record.get(&self.keys.tenure)?)
     }
 
+    fn favourite(&self) -> Option<Favourite> {
+        self.head_start.favourite(&self.node, self.watches.vacant_since?)
+    }
+
     /// When this candidate may try, by its rank. `None` without a vacancy, or if it cannot lead.
     fn turn(&self) -> Option<Instant> {
         let Candidate::Standing { stamp, .. } = &self.candidate else { return None };
@@ -851,7 +872,12 @@ impl State {
         if hint != Some(own.created()) && candidates.entries().any(|entry| hint == Some(entry.created())) {
             delay += SUCCESSOR_DELAY;
         }
-        Some(self.watches.vacant_since? + delay)
+        let vacant_since = self.watches.vacant_since?;
+        Some(match self.favourite() {
+            None => vacant_since + delay,
+            Some(Favourite::ThisNode) => vacant_since,
+            Some(Favourite::Another { until }) => until + delay,
+        })
     }
 
     /// Ends the grant in favour of a candidate of higher priority, after [`PREEMPT_AFTER`].

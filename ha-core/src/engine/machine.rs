@@ -9,7 +9,7 @@ use crate::defects;
 use crate::error::Error;
 use crate::names::{Collection, Name};
 use crate::session::commands::{Commands, Successor};
-use crate::session::{Grant, Lifetime};
+use crate::session::{Grant, Lifetime, Outage};
 use crate::spi::{Listing, Outcome, Page, SessionId, Txn, WatchEvent, WatchTarget};
 use crate::time::Instant;
 
@@ -26,6 +26,12 @@ pub(crate) trait Machine: Send + 'static {
 
     /// Records the drains and pauses in force. An input follows, in which the machine acts on them.
     fn obey(&mut self, _: &Commands) {}
+
+    /// Whether this recipe acts differently after an outage of the store.
+    const HEEDS_OUTAGES: bool = false;
+
+    /// Records the latest outage that this node has had. An input follows.
+    fn note_outage(&mut self, _: Outage) {}
 
     /// Whether running work needs this recipe. It then gets [`Input::Closing`] only in the second
     /// phase of a shutdown.

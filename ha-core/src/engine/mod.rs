@@ -474,6 +474,11 @@ impl<D: Driver> Cell<D> {
         let now = shared.runtime().now();
         let wall = shared.runtime().wall_clock();
         stalls::note_input(&self.progress, &input, now);
+        if D::HEEDS_OUTAGES
+            && let Some(outage) = shared.outages().latest(now)
+        {
+            self.machine.note_outage(outage);
+        }
         let earlier = out.len();
         self.machine.step(input, &Context { now, wall, numbers, ttl }, out);
         if self.life.is_some() {

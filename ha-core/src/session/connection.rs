@@ -22,6 +22,9 @@ use crate::runtime::{IoThread, LocalProcesses, Process, Processes, Runtime, is_g
 use crate::spi::{Backend, Scope, SessionRequest};
 use crate::token::Ttl;
 
+/// Shorter periods would only load the store.
+const RENEWAL_PERIOD_MIN: Duration = Duration::from_millis(10);
+
 /// Owns a running supervisor. Dropping it begins a shutdown that waits a ttl for held guards.
 pub(crate) struct Connection {
     shared: Arc<Shared>,
@@ -99,6 +102,7 @@ pub(crate) struct Options {
     pub(crate) namespace_as_written: Option<String>,
     pub(crate) node: Option<String>,
     pub(crate) ttl: Duration,
+    pub(crate) renew_every: Option<Duration>,
     pub(crate) capabilities: Vec<String>,
     pub(crate) observer: bool,
     pub(crate) guest: Option<Guest>,
@@ -122,6 +126,7 @@ impl Options {
             namespace_as_written: None,
             node: None,
             ttl: Ttl::DEFAULT.as_duration(),
+            renew_every: None,
             capabilities: Vec::new(),
             observer: false,
             guest: None,
@@ -168,8 +173,9 @@ impl Options {
         let written = written
             .map(|written| SessionRequest::observer(written, request.node.clone(), Arc::clone(&runtime)));
         let process = identified.as_ref().map(|it| it.process().clone());
-        let Self { connect_timeout, overrun, detects_crashes, .. } = self;
-        let settings = Settings { connect_timeout, overrun, identified, detects_crashes, written };
+        let Self { connect_timeout, renew_every, overrun, detects_crashes, .. } = self;
+        let settings =
+            Settings { connect_timeout, renew_every, overrun, identified, detects_crashes, written };
         let writer = self.observer.then(|| Self {
             namespace: self.namespace,
             guest: self.guest,
@@ -242,7 +248,18 @@ impl Options {
                 format_args!("the backend {} takes {:?} to {:?}", able.backend, able.ttl_min, able.ttl_max),
             ));
         }
-        Ok(())
+        self.check_renewal_period()
+    }
+
+    fn check_renewal_period(&self) -> Result<(), Error> {
+        let Some(period) = self.renew_every else { return Ok(()) };
+        let longest = self.ttl / 3;
+        if (RENEWAL_PERIOD_MIN..=longest).contains(&period) {
+            return Ok(());
+        }
+        let reason =
+            format!("choose from {RENEWAL_PERIOD_MIN:?} to a third of the ttl, which is {longest:.2?}");
+        Err(Error::new(ErrorKind::InvalidInput, "renew every").on(format_args!("{period:?}")).because(reason))
     }
 }
 

@@ -61,7 +61,7 @@ impl Keepalive {
         let Some(schedule) = &mut self.schedule else {
             return;
         };
-        let validity = Validity::on(shared.capabilities(), ttl);
+        let validity = Validity::on(shared.capabilities(), ttl).renewed_every(Some(known.period()));
         if planted(Bug::ShorterTtlIgnored) {
             return;
         }
@@ -99,6 +99,7 @@ impl Keepalive {
             return Some(LossReason::Expired);
         }
         self.life.set_renewed_at(sent);
+        shared.outages().on_contact(shared.runtime().now(), validity);
         let was_suspect = schedule.is_suspect();
         schedule.on_renewed(sent);
         shared.meters().renewed(shared.runtime().now().saturating_since(sent), self.life.remaining());
@@ -140,6 +141,7 @@ pub(crate) struct Validity {
     usable: Duration,
     margin: Duration,
     attempt: Duration,
+    period: Duration,
 }
 
 impl Validity {
@@ -153,13 +155,19 @@ impl Validity {
         let margin = if planted(Bug::NoMargin) { Duration::ZERO } else { margin };
         // A renewal that hangs is sent again while most of the validity is left.
         let attempt = (ttl / 6).min(Capabilities::RENEWAL_TIMEOUT);
-        Self { usable: proven.saturating_sub(margin), margin, attempt }
+        let usable = proven.saturating_sub(margin);
+        Self { usable, margin, attempt, period: usable / 3 }
     }
 
     /// The validity of a session on a backend with these `capabilities`.
     pub(crate) fn on(capabilities: &Capabilities, ttl: Duration) -> Self {
         let attempt = (ttl / 6).min(capabilities.renewal_timeout.max(Duration::from_millis(10)));
         Self { attempt, ..Self::new(ttl, capabilities.validity_per_mille) }
+    }
+
+    /// Shortens the period to the one that the user has set.
+    pub(crate) fn renewed_every(self, period: Option<Duration>) -> Self {
+        Self { period: period.map_or(self.period, |period| period.min(self.period)), ..self }
     }
 
     /// Until when grants are valid after a renewal that was sent at `sent`.
@@ -172,14 +180,19 @@ impl Validity {
         self.margin
     }
 
-    /// The time between renewals: three chances in each validity.
+    /// The time between renewals. There are at least three in each validity.
     pub(crate) fn period(&self) -> Duration {
-        self.usable / 3
+        self.period
     }
 
-    /// How long the supervisor waits for the answer to a renewal.
-    pub(crate) fn patience(&self) -> Duration {
-        self.usable / 2
+    /// How long a renewal may take before another one is sent.
+    pub(crate) fn attempt(&self) -> Duration {
+        self.attempt
+    }
+
+    /// How long a renewal proves life. An answer that comes later than this is of no use.
+    pub(crate) fn usable(&self) -> Duration {
+        self.usable
     }
 }
 
@@ -245,17 +258,20 @@ impl Schedule {
         self.next = self.next.min(sent + validity.period());
     }
 
-    /// A renewal is sent at `now`.
+    /// A renewal is sent at `now`. However short the period is, the next one waits until this one
+    /// is answered or late.
     pub(crate) fn on_sent(&mut self, now: Instant) {
         self.waiting_since = Some(now);
-        self.next = now + self.validity.period();
+        self.next = now + self.validity.period.max(self.validity.attempt);
     }
 
     /// The renewal that was sent at `sent` succeeded.
     pub(crate) fn on_renewed(&mut self, sent: Instant) {
         self.deadline = self.deadline.max(self.validity.until(sent));
         self.suspect = false;
-        self.waiting_since = self.waiting_since.filter(|since| *since > sent);
+        if self.waiting_since.take_if(|since| *since <= sent).is_some() {
+            self.next = self.next.min(sent + self.validity.period);
+        }
     }
 
     /// Schedules an early retry, so that several fit before the deadline.

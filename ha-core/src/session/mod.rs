@@ -11,6 +11,8 @@
 //! | `format`, `registration` | check the namespace, and take the name of the node |
 //! | `crashes` | ends the session of a process on the same host when it exits |
 //! | `keepalive` | sends renewals and sets the deadline: how a dead or frozen node is noticed |
+//! | `proof` | renews a session whose opening is slow |
+//! | `timing`, `outages` | say which outage a session survives, and which one it has had |
 //! | `lifetime`, `grant` | what a holder sees: a token, validity, and the reason of a loss |
 //! | `watchdog`, `guarded` | end the grants at the deadline, and the work that they guard |
 //! | `shared` | the state that the supervisor shares with the engines |
@@ -34,13 +36,16 @@ mod keepalive;
 mod kind;
 mod lifetime;
 mod meters;
+mod outages;
 mod overrun;
+mod proof;
 pub(crate) mod registration;
 mod running;
 mod shared;
 pub(crate) mod stalls;
 mod supervisor;
 mod throttle;
+mod timing;
 mod watchdog;
 
 pub use events::{Event, EventObserver, Events};
@@ -52,6 +57,7 @@ pub use lifetime::{LossReason, Standing};
 pub use overrun::OverrunPolicy;
 pub use registration::Death;
 pub use stalls::Stall;
+pub use timing::Timing;
 
 pub(crate) use client::{Client, Work};
 pub(crate) use connection::{Connection, Options};
@@ -60,6 +66,7 @@ pub(crate) use guarded::{guarded, guarded_as};
 pub(crate) use keepalive::Validity;
 pub(crate) use lifetime::Lifetime;
 pub(crate) use meters::AttemptMeters;
+pub(crate) use outages::Outage;
 pub(crate) use running::Counted;
 #[cfg(test)]
 pub(crate) use shared::Identity;

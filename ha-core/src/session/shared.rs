@@ -20,6 +20,7 @@ use super::format::Guest;
 use super::grant::Grant;
 use super::lifetime::{Lifetime, LossReason};
 use super::meters::Meters;
+use super::outages::Outages;
 use super::running::Running;
 use super::stalls::{Stall, Stalls};
 use crate::defects::{Bug, planted};
@@ -143,6 +144,7 @@ pub(crate) struct Shared {
     shutdown_begun: CancellationToken,
     closing_begun: CancellationToken,
     closed: CancellationToken,
+    outages: Outages,
     servers: Arc<Running>,
     runners: Arc<Running>,
     next_listener: AtomicU64,
@@ -182,6 +184,7 @@ impl Shared {
             shutdown_begun: CancellationToken::new(),
             closing_begun: CancellationToken::new(),
             closed: CancellationToken::new(),
+            outages: Outages::default(),
             servers: Running::new(),
             runners: Running::new(),
             next_listener: AtomicU64::new(1),
@@ -195,6 +198,10 @@ impl Shared {
             reporter: OnceLock::new(),
         };
         (Arc::new(shared), controls)
+    }
+
+    pub(crate) fn outages(&self) -> &Outages {
+        &self.outages
     }
 
     pub(crate) fn identity(&self) -> &Identity {

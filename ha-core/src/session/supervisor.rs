@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
 use tokio::sync::{mpsc, oneshot};
 
 use super::events::Event;
@@ -22,14 +23,16 @@ use super::format::{self, Format};
 use super::keepalive::{Keepalive, Schedule, Step, Validity};
 use super::lifetime::{Lifetime, LossReason};
 use super::overrun::{self, OverrunPolicy};
+use super::proof::{self, Proof, Renewing};
 use super::registration::{self, FirstAttempt, Found, Identified, Registration};
 use super::shared::{Control, Shared};
 use super::stalls::Stall;
 use super::watchdog;
+use crate::backend::quiet_time;
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::log;
-use crate::runtime::{Instant, IoThread, Runtime, within};
+use crate::runtime::{Instant, IoThread, within};
 use crate::spi::{Backend, Lineage, Session, SessionId, SessionRequest, Txn};
 use crate::visible::first_few;
 
@@ -49,6 +52,7 @@ const KNOWN_SESSIONS: usize = 32;
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     pub(crate) connect_timeout: Duration,
+    pub(crate) renew_every: Option<Duration>,
     pub(crate) overrun: OverrunPolicy,
     /// The identity of this process; `None` for an observer, which registers no name.
     pub(crate) identified: Option<Identified>,
@@ -138,6 +142,7 @@ impl Supervisor {
     pub(crate) async fn run(mut self, connected: Done) {
         self.connected = Some(connected);
         let mut pause = BACK_OFF_MIN;
+        let mut failing_since = None;
         let mut complete = true;
         while self.closing.is_none() {
             if planted(Bug::SessionNotReplaced) && self.epoch > 0 {
@@ -151,6 +156,7 @@ impl Supervisor {
             let kept = self.open_and_keep().await;
             if self.announced {
                 pause = BACK_OFF_MIN;
+                failing_since = None;
             }
             match kept {
                 Ok(None) => {}
@@ -175,6 +181,7 @@ impl Supervisor {
                         break;
                     }
                     self.pause(&error, pause).await;
+                    self.keep_quiet(&error, *failing_since.get_or_insert(self.now())).await;
                     pause = (pause * 2).min(BACK_OFF_MAX);
                 }
             }
@@ -199,6 +206,22 @@ impl Supervisor {
         self.shared.emit(Event::OpenFailed { cause: error.to_string() });
         let jitter = Duration::from_micros(self.shared.runtime().random() % 10_000);
         self.wait(Some(self.now() + pause + jitter)).await;
+    }
+
+    /// Makes no connection for a while if a [quiet time](quiet_time) has begun.
+    async fn keep_quiet(&mut self, error: &Error, failing_since: Instant) {
+        let may_be_limited =
+            self.shared.capabilities().uses_connections && error.kind() == ErrorKind::Unavailable;
+        let pause = quiet_time(self.now(), failing_since);
+        if !may_be_limited || pause.is_zero() || self.connected.is_some() {
+            return;
+        }
+        log::warn!(
+            ?pause,
+            "the next attempt waits, in case a limit on the rate of connections blocks this host"
+        );
+        let until = self.now() + pause;
+        while self.closing.is_none() && self.wait(Some(until)).await.is_some() {}
     }
 
     /// Waits for a move into the namespace, however long it takes. The connect timeout then restarts.
@@ -236,6 +259,10 @@ impl Supervisor {
         };
         // These concern the grants too, so they are taken before those end.
         let marks = if reason == LossReason::Unhealthy { self.withholding_marks() } else { Vec::new() };
+        match reason {
+            LossReason::Unhealthy => self.shared.outages().on_withheld(),
+            _ => self.shared.outages().on_session_lost(),
+        }
         let life = keepalive.life;
         if !planted(Bug::LossNotAnnounced) {
             life.end(reason);
@@ -329,17 +356,17 @@ impl Supervisor {
         let Some(schedule) = &mut keepalive.schedule else { return };
         let Some(validity) = keepalive.validity else { return };
         schedule.on_sent(now);
+        self.await_renewal(proof::renewal(&self.shared, keepalive.life.session(), validity, now));
+    }
+
+    /// Waits in the background for a renewal of the current session.
+    fn await_renewal(&self, renewing: Renewing) {
         let shared = Arc::clone(&self.shared);
-        let session = Arc::clone(keepalive.life.session());
         let epoch = self.epoch;
-        let given_up = shared.runtime().sleep_until(now + validity.patience());
         let task = async move {
-            let result = tokio::select! {
-                biased;
-                result = session.renew() => result,
-                () = given_up => return shared.meters().renewal_failed(),
-            };
-            shared.control(Control::Renewed { epoch, sent: now, result });
+            if let Some((sent, result)) = renewing.await {
+                shared.control(Control::Renewed { epoch, sent, result });
+            }
         };
         self.shared.runtime().spawn("renew", Box::pin(task));
     }
@@ -565,6 +592,9 @@ impl Supervisor {
         {
             super::crashes::detect(&self.shared, life, identified);
         }
+        if let Some(validity) = self.validity_of(&**life.session()) {
+            self.shared.outages().on_contact(self.now(), validity);
+        }
         self.shared.session_up(Arc::clone(life));
         if !self.shared.identity().observer {
             super::commands::obey(&self.shared, life);
@@ -615,8 +645,11 @@ impl Supervisor {
         let is_early = self.epoch == 0 && !shared.capabilities().expiry_needs_session;
         self.first_attempt =
             if is_early { self.registration(&session).map(Registration::attempt) } else { None };
-        match self.unless_closing(deadline, first_reads(&shared, &*session, sent)).await {
-            Ok(Some((sent, format, found))) => Ok(Some((self.begin(sent, session, format), found))),
+        let validity = self.validity_of(&*session);
+        let proof =
+            Proof { session: Arc::clone(&session), validity, sent, under_way: FuturesUnordered::new() };
+        match self.unless_closing(deadline, first_reads(&shared, proof)).await {
+            Ok(Some((proof, format, found))) => Ok(Some((self.begin(proof, format), found))),
             given_up => {
                 let may_have_name = self.first_attempt.take().is_some();
                 if may_have_name {
@@ -657,8 +690,9 @@ impl Supervisor {
         self.sessions.drain(..forgotten);
     }
 
-    /// Makes `session` the current one.
-    fn begin(&mut self, sent: Instant, session: Arc<dyn Session>, format: Format) -> Keepalive {
+    /// Makes the session of `proof` the current one.
+    fn begin(&mut self, proof: Proof, format: Format) -> Keepalive {
+        let Proof { session, sent, under_way, .. } = proof;
         self.settings.written = None;
         if self.epoch == 0 {
             self.shared.adopt(format.lineage);
@@ -668,6 +702,7 @@ impl Supervisor {
         self.epoch += 1;
         self.remember(session.id());
         let keepalive = self.keepalive(sent, session, format);
+        under_way.into_iter().for_each(|renewing| self.await_renewal(renewing));
         self.follow_token_base(&keepalive.life, format.lineage);
         keepalive
     }
@@ -713,9 +748,15 @@ impl Supervisor {
         }
     }
 
+    /// Returns `None` for an observer.
+    fn validity_of(&self, session: &dyn Session) -> Option<Validity> {
+        Some(
+            Validity::on(self.shared.capabilities(), session.ttl()?).renewed_every(self.settings.renew_every),
+        )
+    }
+
     fn keepalive(&self, sent: Instant, session: Arc<dyn Session>, format: Format) -> Keepalive {
-        let granted = session.ttl();
-        let validity = granted.map(|ttl| Validity::on(self.shared.capabilities(), ttl));
+        let validity = self.validity_of(&*session);
         let schedule = validity.map(|validity| Schedule::new(validity, sent));
         // An observer holds nothing that could be lost.
         let until = schedule.as_ref().map_or(Instant::from_nanos(u64::MAX), Schedule::deadline);
@@ -744,45 +785,25 @@ fn may_pass(error: &Error) -> bool {
     error.is_transient() || error.kind() == ErrorKind::SessionLost
 }
 
-/// Reads the namespace record and the registration, in a session whose opening was `sent` then. Also
-/// returns the instant from which its validity counts.
+/// Reads the namespace record and the registration, and keeps the session alive meanwhile.
 async fn first_reads(
-    shared: &Shared,
-    session: &dyn Session,
-    sent: Instant,
-) -> Result<(Instant, Format, Option<Found>), Error> {
+    shared: &Arc<Shared>,
+    mut proof: Proof,
+) -> Result<(Proof, Format, Option<Found>), Error> {
+    let session = Arc::clone(&proof.session);
     let found = async {
         if shared.identity().observer {
             return Ok(None);
         }
-        registration::read(session, &registration::key(&shared.identity().node)).await.map(Some)
+        registration::read(&*session, &registration::key(&shared.identity().node)).await.map(Some)
     };
-    let prove =
-        |sent| prove_if_late(session, &**shared.runtime(), sent, shared.capabilities().validity_per_mille);
     // Renew while reading. On a slow network the validity may not last for one after the other.
-    let format = format::check(session, shared.token_base(), shared.identity().guest.as_ref());
-    let (sent, format, found) = tokio::join!(biased; prove(sent), format, found);
-    let sent = sent?;
+    let format = format::check(&*session, shared.token_base(), shared.identity().guest.as_ref());
+    let (renewed, format, found) = tokio::join!(biased; proof.renew_if_late(shared), format, found);
+    renewed?;
     let format = format?;
     let found = found?;
     shared.saw_token_base(format.token_base);
-    Ok((prove(sent).await?, format, found))
-}
-
-/// Renews a session whose opening has used up half of its validity. Returns the instant from which
-/// its validity counts.
-async fn prove_if_late(
-    session: &dyn Session,
-    runtime: &dyn Runtime,
-    sent: Instant,
-    validity_per_mille: u32,
-) -> Result<Instant, Error> {
-    let now = runtime.now();
-    let half = |ttl| Validity::new(ttl, validity_per_mille).patience();
-    let is_late = session.ttl().is_some_and(|ttl| now >= sent + half(ttl));
-    if !is_late {
-        return Ok(sent);
-    }
-    session.renew().await?;
-    Ok(now)
+    proof.renew_if_late(shared).await?;
+    Ok((proof, format, found))
 }

@@ -45,6 +45,7 @@ def connect(
     observer: bool = False,
     heartbeat: Duration | None = None,
     crash_detection: bool | None = None,
+    renew_every: Duration | None = None,
 ) -> Connecting:
     """Connects this process to a store. Use the result in ``with`` or in ``async with``.
 
@@ -70,6 +71,8 @@ def connect(
         crash_detection: If this process crashes, another on this host with the same setting ends
             its session at once. It is off by default, because child processes and pending requests
             may outlive this process.
+        renew_every: The time between renewals of the session. With a shorter one, the node keeps
+            its grants through a longer outage of the store. Default: about a third of the ttl.
     """
     function = password if callable(password) else None
     return Connecting(
@@ -78,6 +81,7 @@ def connect(
             "namespace": namespace,
             "node": node,
             "ttl": span(ttl),
+            "renew_every": span(renew_every),
             "password": password if function is None else None,
             "has_password_function": function is not None,
             "password_file": password_file and os.fspath(password_file),

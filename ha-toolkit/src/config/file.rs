@@ -98,7 +98,7 @@ impl Field {
     }
 
     fn is_duration(self) -> bool {
-        matches!(self.0, "ttl" | "connect_timeout")
+        matches!(self.0, "ttl" | "renew_every" | "connect_timeout")
     }
 }
 

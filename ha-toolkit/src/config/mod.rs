@@ -29,6 +29,7 @@ use crate::builder::{Builder, builder};
 /// | `namespace` | `HA_NAMESPACE` | separates deployments that use the same store |
 /// | `node` | `HA_NODE` | the stable name of this node, the same after a restart |
 /// | `ttl` | `HA_TTL` | how long others wait for this node after it died, such as `10s` or `500ms` |
+/// | `renew_every` | `HA_RENEW_EVERY` | the time between renewals; a shorter one outlasts a longer outage of the store: see [`CoordinatorBuilder::renew_every`] |
 /// | `password` | `HA_PASSWORD` | the password of the user in the url, so that the url can be kept in a file that others may read |
 /// | `password_file` | `HA_PASSWORD_FILE` | a file that holds the password and nothing else, such as a secret of Docker or Kubernetes; it is read at each login; `HA_PASSWORD` takes precedence over `HA_PASSWORD_FILE` |
 /// | `connect_timeout` | `HA_CONNECT_TIMEOUT` | how long to keep retrying when the store cannot be reached |
@@ -80,6 +81,8 @@ pub struct Config {
     pub exclusive_identity: bool,
     /// Whether another process on this host ends the session as soon as this process crashes.
     pub crash_detection: bool,
+    /// The time between renewals of the session.
+    pub renew_every: Option<Duration>,
     /// The namespace with what surrounds it in its setting, which a release may have taken for a part of it.
     namespace_as_written: Option<String>,
     /// From [`PARENT_SESSION`].
@@ -87,7 +90,7 @@ pub struct Config {
 }
 
 /// The settings, by their names in a file and in the environment.
-const SETTINGS: [(&str, &str); 11] = [
+const SETTINGS: [(&str, &str); 12] = [
     ("url", "HA_URL"),
     ("namespace", "HA_NAMESPACE"),
     ("node", "HA_NODE"),
@@ -100,6 +103,7 @@ const SETTINGS: [(&str, &str); 11] = [
     ("require", "HA_REQUIRE"),
     ("exclusive_identity", "HA_EXCLUSIVE_IDENTITY"),
     ("crash_detection", "HA_CRASH_DETECTION"),
+    ("renew_every", "HA_RENEW_EVERY"),
 ];
 
 /// The variable in which `hactl` tells a command its session. No file can know that.
@@ -180,6 +184,7 @@ impl Config {
                 self.password_file = Some(parse_path(text)?);
                 self.password = None;
             }
+            "renew_every" => self.renew_every = Some(parse_duration(text)?),
             "connect_timeout" => self.connect_timeout = Some(parse_duration(text)?),
             "capabilities" => {
                 self.capabilities = text.split(',').map(parse_name).collect::<Result<_, _>>()?;
@@ -229,6 +234,9 @@ impl Config {
         }
         if let Some(ttl) = self.ttl {
             builder = builder.ttl(ttl);
+        }
+        if let Some(period) = self.renew_every {
+            builder = builder.renew_every(period);
         }
         if let Some(timeout) = self.connect_timeout {
             builder = builder.connect_timeout(timeout);

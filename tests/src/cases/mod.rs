@@ -75,6 +75,7 @@ const RECIPES: &[&[Case]] = &[
     election::terms::CASES,
     election::leadership::CASES,
     election::heartbeats::CASES,
+    election::outages::CASES,
     session::takeover::CASES,
     session::crash_detection::CASES,
     group::membership::CASES,

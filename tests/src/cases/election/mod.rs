@@ -8,9 +8,11 @@
 //! | [`terms`] | `election::` | terms, ranks, predecessors and observers |
 //! | [`leadership`] | `leadership::` | work as the leader, transfers and losses |
 //! | [`heartbeats`] | `heartbeats::` | leaders that hang, and nodes that withhold their candidacy |
+//! | [`outages`] | `outages::` | leaders in an outage of the store, and after it |
 
 pub(super) mod heartbeats;
 pub(super) mod leadership;
+pub(super) mod outages;
 pub(super) mod terms;
 
 use std::time::Duration;

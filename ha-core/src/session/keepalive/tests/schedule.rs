@@ -91,3 +91,17 @@ fn nothing_revives_a_session_whose_deadline_has_passed() {
     let mut schedule = Schedule::new(ten_seconds(), at(0));
     assert_eq!(schedule.step(at(9_800)), Step::Lost);
 }
+
+#[test]
+fn a_short_period_sends_no_second_renewal_before_the_first_is_answered_or_late() {
+    let validity = ten_seconds().renewed_every(Some(Duration::from_millis(100)));
+    let mut schedule = Schedule::new(validity, at(0));
+    assert_eq!(schedule.step(at(0)), Step::Wait(at(100)));
+    schedule.on_sent(at(100));
+    schedule.on_renewed(at(100));
+    assert_eq!(schedule.step(at(110)), Step::Wait(at(200)));
+    schedule.on_sent(at(200));
+    assert_eq!(schedule.step(at(300)), Step::Wait(at(1_200)));
+    assert_eq!(schedule.step(at(1_200)), Step::Send);
+    assert!(schedule.is_suspect());
+}

@@ -1,0 +1,70 @@
+//! Renews a session while it is being opened, if that takes so long that it could expire.
+
+use std::sync::Arc;
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+
+use super::keepalive::Validity;
+use super::shared::Shared;
+use crate::error::Error;
+use crate::runtime::{BoxFuture, Instant, within};
+use crate::spi::{Renewal, Session};
+
+/// A renewal under way. It ends with the time of its sending and its result, or with `None` if no
+/// answer has come in time.
+pub(super) type Renewing = BoxFuture<'static, Option<(Instant, Result<Renewal, Error>)>>;
+
+/// Returns a renewal that counts from `sent`, which must not be in the future.
+pub(super) fn renewal(
+    shared: &Arc<Shared>,
+    session: &Arc<dyn Session>,
+    validity: Validity,
+    sent: Instant,
+) -> Renewing {
+    let shared = Arc::clone(shared);
+    let session = Arc::clone(session);
+    let given_up = shared.runtime().sleep_until(validity.until(sent));
+    Box::pin(async move {
+        tokio::select! {
+            biased;
+            result = session.renew() => Some((sent, result)),
+            () = given_up => {
+                shared.meters().renewal_failed();
+                None
+            }
+        }
+    })
+}
+
+/// The evidence that a new session is alive.
+pub(super) struct Proof {
+    pub(super) session: Arc<dyn Session>,
+    /// `None` for an observer.
+    pub(super) validity: Option<Validity>,
+    /// The instant from which the validity counts.
+    pub(super) sent: Instant,
+    /// If each renewal takes half of the validity, the session lasts only by these.
+    pub(super) under_way: FuturesUnordered<Renewing>,
+}
+
+impl Proof {
+    /// Renews the session if half of its validity is used up. Like the supervisor, it sends further
+    /// renewals while none is answered.
+    pub(super) async fn renew_if_late(&mut self, shared: &Arc<Shared>) -> Result<(), Error> {
+        let runtime = &**shared.runtime();
+        let Some(validity) = self.validity else { return Ok(()) };
+        if runtime.now() < self.sent + validity.usable() / 2 {
+            return Ok(());
+        }
+        loop {
+            self.under_way.push(renewal(shared, &self.session, validity, runtime.now()));
+            let ended = within(runtime, validity.attempt(), self.under_way.next()).await;
+            if let Some((sent, result)) = ended.flatten().flatten() {
+                result?;
+                self.sent = self.sent.max(sent);
+                return Ok(());
+            }
+        }
+    }
+}
