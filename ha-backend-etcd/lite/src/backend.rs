@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::backend::{
-    CheckedSession, EndReason, Retry, SessionContext, check_ttl, fragile_quorum, lock, session_record,
+    CheckedSession, EndReason, Resolver, Retry, SessionContext, check_ttl, fragile_quorum, lock,
+    session_record,
 };
 use ha_core::log;
 use ha_core::runtime::{Backoff, Runtime};
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
-use tokio::net::lookup_host;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
@@ -37,6 +37,7 @@ use crate::txn::STEPS_MAX;
 pub struct EtcdBackend {
     config: Arc<EtcdConfig>,
     rollback: Arc<RollbackDetector>,
+    resolver: Resolver,
     /// All sessions share this login.
     login: Option<Arc<Login>>,
     /// The last attempt to open a session, if it failed.
@@ -50,7 +51,13 @@ impl EtcdBackend {
         let rollback = RollbackDetector::default();
         rollback.expect_ttl(config.recovery_hold.unwrap_or_default());
         let login = config.credentials.clone().map(|(user, password)| Arc::new(Login::new(user, password)));
-        Self { config: Arc::new(config), rollback: Arc::new(rollback), login, failed_open: Arc::default() }
+        Self {
+            config: Arc::new(config),
+            rollback: Arc::new(rollback),
+            resolver: Resolver::default(),
+            login,
+            failed_open: Arc::default(),
+        }
     }
 
     /// Whether a host of the URL runs a release that can end renewed sessions, so that two processes
@@ -113,6 +120,7 @@ impl EtcdBackend {
         let login = login.clone().map(|login| SessionLogin { login, runtime: Arc::clone(&runtime) });
         let endpoint = |address: &String| Endpoint {
             address: address.clone(),
+            resolver: self.resolver.clone(),
             tls: tls.clone(),
             login: login.clone(),
             transport: config.transport,
@@ -150,6 +158,7 @@ impl Backend for EtcdBackend {
 fn capabilities() -> &'static Capabilities {
     static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
         let mut capabilities = Capabilities::new("etcd", Scope::Hosts);
+        capabilities.uses_connections = true;
         capabilities.ttl_step = Duration::from_secs(1);
         // The backend does not trust the sessions in a restored backup (ADR 9).
         capabilities.sessions_outlive_discontinuity = false;
@@ -502,9 +511,7 @@ async fn ask_hosts(hosts: impl Iterator<Item = Endpoint>, patience: Duration) ->
 }
 
 async fn ask_host(host: Endpoint, until: Instant) -> Vec<(u64, Responder)> {
-    let Ok(Ok(addresses)) = timeout_at(until, lookup_host(host.address.clone())).await else {
-        return Vec::new();
-    };
+    let addresses = host.addresses(until - Instant::now()).await;
     let ask_one = |address: SocketAddr| {
         let (at, host) = (host.at(address), host.address.clone());
         async move {
@@ -514,7 +521,7 @@ async fn ask_host(host: Endpoint, until: Instant) -> Vec<(u64, Responder)> {
             (cluster != 0).then_some((cluster, Responder { host, address }))
         }
     };
-    let asking: JoinSet<_> = addresses.map(ask_one).collect();
+    let asking: JoinSet<_> = addresses.into_iter().map(ask_one).collect();
     asking.join_all().await.into_iter().flatten().collect()
 }
 

@@ -40,6 +40,7 @@ impl PostgresBackend {
     #[must_use]
     pub fn new(config: PostgresConfig) -> Self {
         let mut capabilities = Capabilities::new("postgres", Scope::Hosts);
+        capabilities.uses_connections = true;
         capabilities.lists_collections = true;
         capabilities.has_clock = true;
         capabilities.watches_tell_values = true;

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ha_core::backend::lock;
+use ha_core::backend::{Resolver, lock};
 use ha_core::log;
 use ha_core::runtime::{Runtime, within};
 use ha_core::{Error, ErrorKind, PasswordSource};
@@ -33,6 +33,9 @@ use crate::wire::Argument;
 
 const VERSION_MIN: i32 = 150_000;
 
+/// A slower look-up serves a later attempt. This one fails first, so that its error names the step.
+const LOOK_UP_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// Begins a query that only reads, so that Pgpool-II does not send it to a standby. A call of a procedure
 /// needs no hint.
 pub(crate) const ON_PRIMARY: &str = "/*NO LOAD BALANCE*/";
@@ -41,6 +44,7 @@ pub(crate) const ON_PRIMARY: &str = "/*NO LOAD BALANCE*/";
 #[derive(Debug)]
 pub(crate) struct Servers {
     pub(crate) config: PostgresConfig,
+    resolver: Resolver,
     /// The endpoint to try first: the latest that was the primary.
     preferred: AtomicUsize,
     has_warned: AtomicBool,
@@ -99,7 +103,7 @@ struct Target<'a> {
 impl Servers {
     pub(crate) fn new(config: PostgresConfig) -> Self {
         let (preferred, has_warned, has_used_passfile) = Default::default();
-        Self { config, preferred, has_warned, has_used_passfile }
+        Self { config, resolver: Resolver::default(), preferred, has_warned, has_used_passfile }
     }
 
     /// Whether a refused login may only mean that the password and the server are changed one after
@@ -210,10 +214,9 @@ impl Dialer {
         let addresses: Vec<_> = match endpoint {
             Endpoint::Socket { .. } => vec![None],
             Endpoint::Tcp { address, port, .. } => {
-                let found =
-                    within(&*self.runtime, timeout, tokio::net::lookup_host((address.as_str(), *port)));
-                let found = found.await.ok_or_else(late)?;
-                found.map_err(|error| unreachable(operation, endpoint, error))?.map(Some).collect()
+                let found = self.servers.resolver.resolve(address, *port, timeout.min(LOOK_UP_TIMEOUT)).await;
+                let failed = |error| at(endpoint, ErrorKind::Unavailable, operation).because(error);
+                found.map_err(failed)?.into_iter().map(Some).collect()
             }
         };
         let look_up = || passfile::password(&self.config().login, user, endpoint);

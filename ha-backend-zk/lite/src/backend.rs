@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::backend::{
-    self, CheckedSession, EndReason, SessionContext, SessionProtocol, check_ttl, fragile_quorum,
+    self, CheckedSession, EndReason, Resolver, SessionContext, SessionProtocol, check_ttl, fragile_quorum,
     session_record,
 };
 use ha_core::runtime::{Backoff, Instant, Runtime, within};
@@ -46,6 +46,7 @@ const INFO_TIMEOUT: Duration = Duration::from_millis(500);
 /// What every supported ZooKeeper can do, with the default limits of a server.
 static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
     let mut capabilities = Capabilities::new("zk", Scope::Hosts);
+    capabilities.uses_connections = true;
     capabilities.ttl_step = Duration::from_millis(1);
     // The leader may count the ttl from a while before a renewal was sent. Followers collect
     // heartbeats, and pass them on every half tick.
@@ -73,6 +74,7 @@ static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
 pub struct ZkBackend {
     config: Arc<ZkConfig>,
     rollback: Arc<RollbackDetector>,
+    resolver: Resolver,
     /// The tick of the ensemble, if a member has told it.
     tick: Arc<OnceCell<Option<Duration>>>,
 }
@@ -83,7 +85,12 @@ impl ZkBackend {
     pub fn new(config: ZkConfig) -> Self {
         let rollback = RollbackDetector::default();
         rollback.expect_ttl(config.recovery_hold.unwrap_or_default());
-        Self { config: Arc::new(config), rollback: Arc::new(rollback), tick: Arc::default() }
+        Self {
+            config: Arc::new(config),
+            rollback: Arc::new(rollback),
+            resolver: Resolver::default(),
+            tick: Arc::default(),
+        }
     }
 
     /// Whether a server of the ensemble has a release that can lose data, so that two processes can
@@ -93,7 +100,7 @@ impl ZkBackend {
     /// # Cancel safety
     /// The call only reads, so dropping it has no effect.
     pub async fn can_lose_data(&self) -> Option<bool> {
-        let answers = ask_all(&self.config.settings().ok()?, "srvr").await;
+        let answers = ask_all(&self.settings().ok()?, "srvr").await;
         let verdicts =
             Vec::from_iter(answers.iter().flat_map(|it| &it.texts).map(|it| ensemble::can_lose_data(it)));
         let is_complete = answers.iter().all(|it| !it.texts.is_empty()) && !verdicts.contains(&None);
@@ -106,7 +113,7 @@ impl ZkBackend {
     /// # Cancel safety
     /// The call only reads, so dropping it has no effect.
     pub async fn storage_warnings(&self) -> Vec<String> {
-        let Ok(settings) = self.config.settings() else { return Vec::new() };
+        let Ok(settings) = self.settings() else { return Vec::new() };
         let warning = |it: &Answers| it.texts.iter().find_map(|text| ensemble::unpurged(&it.host, text));
         ask_all(&settings, "conf").await.iter().filter_map(warning).collect()
     }
@@ -119,7 +126,7 @@ impl ZkBackend {
     /// # Cancel safety
     /// The call only reads, so dropping it has no effect.
     pub async fn single_point_of_failure(&self, runtime: Arc<dyn Runtime>) -> Result<Option<String>, Error> {
-        let settings = Arc::new(self.config.settings()?.with_login(&self.config.login, &runtime).await?);
+        let settings = Arc::new(self.settings()?.with_login(&self.config.login, &runtime).await?);
         let config = async {
             Connection::open(&settings, OBSERVER_TTL, OPEN_PATIENCE).await?.get("/zookeeper/config").await
         };
@@ -129,6 +136,10 @@ impl ZkBackend {
         let answering = answers.iter().map(|it| it.texts.len()).sum();
         let silent = Vec::from_iter(answers.into_iter().filter(|it| it.texts.is_empty()).map(|it| it.host));
         Ok(fragile_quorum(config.map_or(1, |node| ensemble::voters(&node.data)), answering, &silent))
+    }
+
+    fn settings(&self) -> Result<Settings, Error> {
+        Ok(Settings { resolver: self.resolver.clone(), ..self.config.settings()? })
     }
 
     /// One attempt to open a session. A failed or dropped attempt leaves at most a marker, and its
@@ -233,7 +244,7 @@ impl Backend for ZkBackend {
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
         check_ttl(&CAPABILITIES, request.ttl)?;
-        let settings = self.config.settings()?;
+        let settings = self.settings()?;
         let give_up = request.runtime.now() + OPEN_PATIENCE;
         let mut backoff = Backoff::urgent();
         loop {

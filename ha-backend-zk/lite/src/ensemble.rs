@@ -9,7 +9,7 @@ use ha_core::log;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::client::{Settings, ask, pipeline, resolve};
+use crate::client::{Settings, ask, pipeline};
 
 /// The first release without known losses of data.
 const SOUND: [u32; 3] = [3, 9, 4];
@@ -29,7 +29,7 @@ pub(crate) async fn ask_all(settings: &Settings, word: &str) -> Vec<Answers> {
 }
 
 async fn ask_host(settings: &Settings, host: &str, word: &str) -> Answers {
-    let servers = resolve(host, settings.silence).await.unwrap_or_default();
+    let servers = settings.resolve(host, PATIENCE).await.unwrap_or_default();
     let asked = Vec::from_iter(servers.iter().map(|it| timeout(PATIENCE, ask(settings, it, word))));
     let texts = pipeline(asked).await.into_iter().flatten().flatten().filter(|text| !text.is_empty());
     Answers { host: host.to_owned(), texts: texts.collect() }
@@ -54,7 +54,8 @@ pub(crate) async fn inspect_servers(settings: &Settings) -> Option<Duration> {
     }
     // All at once, so that a server that is silent, or not serving, does not switch the checks off.
     let mut asking = JoinSet::new();
-    let resolving = Vec::from_iter(settings.servers.iter().map(|host| resolve(host, settings.silence)));
+    let resolving =
+        Vec::from_iter(settings.servers.iter().map(|host| settings.resolve(host, settings.silence)));
     for server in pipeline(resolving).await.into_iter().flatten().flatten() {
         let settings = settings.clone();
         asking.spawn(async move {

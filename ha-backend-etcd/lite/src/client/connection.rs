@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ha_core::backend::Resolver;
 use tokio::sync::mpsc;
 use tonic::Status;
 
@@ -33,6 +34,7 @@ const PING_TIMEOUT: Duration = Duration::from_secs(3);
 pub(crate) struct Endpoint {
     /// `host:port`, as a URL has it.
     pub(crate) address: String,
+    pub(crate) resolver: Resolver,
     /// Each connection reads the files again, because certificates are renewed while a session
     /// lives.
     pub(crate) tls: Option<Arc<EtcdTls>>,
@@ -42,6 +44,13 @@ pub(crate) struct Endpoint {
 }
 
 impl Endpoint {
+    /// The addresses of its name. There are none if the look-up fails, or takes longer than `limit`.
+    pub(crate) async fn addresses(&self, limit: Duration) -> Vec<SocketAddr> {
+        let Some((host, port)) = self.address.rsplit_once(':') else { return Vec::new() };
+        let Ok(port) = port.parse() else { return Vec::new() };
+        self.resolver.resolve(host, port, limit).await.unwrap_or_default()
+    }
+
     /// The endpoint at one address of its name. The server's certificate is still compared with the
     /// name.
     pub(crate) fn at(&self, address: SocketAddr) -> Self {
@@ -88,7 +97,13 @@ impl Connection {
             .http2_keep_alive_interval(PING_INTERVAL)
             .keep_alive_timeout(PING_TIMEOUT)
             .keep_alive_while_idle(false)
-            .connect_with_connector_lazy(Connector::new(CONNECT_TIMEOUT, PING_INTERVAL, tls, number));
+            .connect_with_connector_lazy(Connector::new(
+                CONNECT_TIMEOUT,
+                PING_INTERVAL,
+                tls,
+                endpoint.resolver.clone(),
+                number,
+            ));
         let transport: Arc<dyn Transport> = match endpoint.transport {
             #[cfg(feature = "etcd-client")]
             EtcdTransport::EtcdClient => Arc::new(CrateTransport::new(channel)),

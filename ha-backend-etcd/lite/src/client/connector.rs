@@ -5,14 +5,19 @@ use std::net::SocketAddr;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use ha_core::backend::Resolver;
 use ha_core::runtime::BoxFuture;
 use ha_core::tls::TlsClient;
 use http::Uri;
 use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::client::legacy::connect::dns::{GaiResolver, Name};
+use hyper_util::client::legacy::connect::dns::Name;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tower::{BoxError, Service};
+
+/// A slower look-up serves a later attempt. It fails before the request times out, so that the error
+/// names the step.
+const LOOK_UP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A stream of bytes, with or without TLS.
 pub(super) trait ByteStream: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -30,9 +35,14 @@ pub(super) struct Connector {
 impl Connector {
     /// Connecting may take `timeout`. TCP probes a silent connection every `keepalive`. `turn`
     /// chooses the first address of a name to try.
-    pub(super) fn new(timeout: Duration, keepalive: Duration, tls: Option<TlsClient>, turn: u64) -> Self {
-        let mut tcp =
-            HttpConnector::new_with_resolver(RotatingResolver { resolver: GaiResolver::new(), turn });
+    pub(super) fn new(
+        timeout: Duration,
+        keepalive: Duration,
+        tls: Option<TlsClient>,
+        resolver: Resolver,
+        turn: u64,
+    ) -> Self {
+        let mut tcp = HttpConnector::new_with_resolver(RotatingResolver { resolver, turn });
         // The connector must accept `https` too; TLS is added below.
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
@@ -72,7 +82,7 @@ impl Service<Uri> for Connector {
 /// order would lead to it each time.
 #[derive(Clone)]
 struct RotatingResolver {
-    resolver: GaiResolver,
+    resolver: Resolver,
     turn: u64,
 }
 
@@ -81,13 +91,17 @@ impl Service<Name> for RotatingResolver {
     type Error = io::Error;
     type Future = BoxFuture<'static, io::Result<Self::Response>>;
 
-    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.resolver.poll_ready(cx)
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
     }
 
     fn call(&mut self, name: Name) -> Self::Future {
-        let (resolving, turn) = (self.resolver.call(name), self.turn);
-        Box::pin(async move { Ok(beginning_at(turn, resolving.await?.collect()).into_iter()) })
+        let Self { resolver, turn } = self.clone();
+        Box::pin(async move {
+            // The connector sets the port.
+            let addresses = resolver.resolve(name.as_str(), 0, LOOK_UP_TIMEOUT).await?;
+            Ok(beginning_at(turn, addresses).into_iter())
+        })
     }
 }
 

@@ -229,6 +229,7 @@ mod tests {
     fn endpoints(random: u64) -> Endpoints {
         let endpoint = |name: &str| Endpoint {
             address: name.into(),
+            resolver: ha_core::backend::Resolver::default(),
             tls: None,
             login: None,
             transport: EtcdTransport::Own,

@@ -15,7 +15,8 @@ const PAGE_MAX: u64 = 4 << 20;
 pub(crate) async fn read(endpoint: &Endpoint, path: &str, timeout: Duration) -> Result<String, BoxError> {
     let tls = endpoint.tls.as_ref().map(|tls| tls.client_for(b"http/1.1")).transpose()?;
     let uri = format!("http://{}", endpoint.address).parse()?;
-    let connecting = Connector::new(timeout, Duration::from_secs(10), tls, 0).call(uri);
+    let connecting =
+        Connector::new(timeout, Duration::from_secs(10), tls, endpoint.resolver.clone(), 0).call(uri);
     let mut stream = connecting.await?.into_inner();
     // The answer to HTTP/1.0 has no chunks, so its lines are whole.
     stream.write_all(format!("GET {path} HTTP/1.0\r\nHost: {}\r\n\r\n", endpoint.address).as_bytes()).await?;

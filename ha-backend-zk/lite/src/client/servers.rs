@@ -8,8 +8,8 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use ha_core::Error;
+use ha_core::backend::Resolver;
 use ha_core::tls::{TlsClient, TlsFiles};
-use tokio::net::lookup_host;
 use tokio::time::{Instant, timeout};
 
 use super::login::{Login, Rotation};
@@ -88,6 +88,7 @@ pub(crate) enum Access {
 pub(crate) struct Settings {
     /// Each is `host:port`.
     pub(crate) servers: Vec<String>,
+    pub(crate) resolver: Resolver,
     pub(crate) tls_files: Option<TlsFiles>,
     pub(crate) tls: Option<TlsClient>,
     /// The same files as in `tls`, in the form of `zookeeper-client`.
@@ -107,6 +108,7 @@ impl Settings {
     pub(crate) fn new(servers: Vec<String>, silence: Duration) -> Self {
         Self {
             servers,
+            resolver: Resolver::default(),
             tls_files: None,
             tls: None,
             #[cfg(feature = "zookeeper-client")]
@@ -130,6 +132,15 @@ impl Settings {
             tls: Some(files.load(CONFIGURE_TLS)?),
             ..self.clone()
         })
+    }
+
+    /// Returns the addresses of the server `name`, which is `host:port`.
+    pub(crate) async fn resolve(&self, name: &str, limit: Duration) -> Result<Vec<Server>, Failure> {
+        let port = name.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+        let port = port.ok_or_else(|| not_sent(name, "it has no valid port"))?;
+        let found = self.resolver.resolve(host_of(name), port, limit).await;
+        let addresses = found.map_err(|error| Failure::new(FailureKind::NotSent, error))?;
+        Ok(addresses.into_iter().map(|address| Server { name: name.to_owned(), address }).collect())
     }
 
     /// The longest silence for a session with this ttl. It leaves time for a second server.
@@ -244,7 +255,7 @@ impl Servers {
         let limit = || give_up.map_or(silence, |give_up| silence.min(give_up - Instant::now()));
         let (mut failures, mut last) = (Vec::new(), Vec::new());
         for name in &self.names {
-            let servers = resolve(name, limit()).await.unwrap_or_else(|failure| {
+            let servers = settings.resolve(name, limit()).await.unwrap_or_else(|failure| {
                 failures.push(failure);
                 Vec::new()
             });
@@ -296,14 +307,6 @@ impl Servers {
             Err(_elapsed) => not_sent(server, format_args!("no answer in {limit:?}")),
         };
         Err(ConnectError::Failed(failure))
-    }
-}
-
-pub(crate) async fn resolve(name: &str, limit: Duration) -> Result<Vec<Server>, Failure> {
-    match timeout(limit, lookup_host(name)).await {
-        Ok(Ok(addresses)) => Ok(addresses.map(|address| Server { name: name.to_owned(), address }).collect()),
-        Ok(Err(error)) => Err(not_sent(name, error)),
-        Err(_elapsed) => Err(not_sent(name, "the name was not resolved in time")),
     }
 }
 

@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use super::jute::{self, Decoder};
 use super::{Credentials, LOGIN_NUMBER, OwnTransport, Socket};
 use crate::client::login::Login;
-use crate::client::servers::{ConnectError, Handshake, Server, Settings, Transport, resolve};
+use crate::client::servers::{ConnectError, Handshake, Server, Settings, Transport};
 use crate::error::{FailureKind, code};
 use ha_core::log;
 
@@ -64,7 +64,7 @@ pub(crate) async fn close_remote_session(
             }
         }
         let Some(name) = names.next() else { return RemoteClose::Unanswered };
-        servers = resolve(name, PATIENCE).await.unwrap_or_default();
+        servers = settings.resolve(name, PATIENCE).await.unwrap_or_default();
     }
 }
 
