@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::Error;
-use ha_core::backend::{CheckedSession, SessionContext, SessionProtocol, check_ttl, commit, lock};
+use ha_core::backend::{
+    CheckedSession, LookUpMark, Resolver, SessionContext, SessionProtocol, check_ttl, commit, lock,
+};
 use ha_core::log;
 use ha_core::runtime::{Backoff, Runtime};
 use ha_core::spi::{
@@ -19,6 +21,7 @@ use ha_core::spi::{
 use crate::client::{Channel, Client};
 use crate::commit::RedisSession;
 use crate::config::{Acks, Address, RedisConfig, Site};
+use crate::connection::LOOK_UP_MAX;
 use crate::error::{Failure, FailureKind};
 use crate::keys::Layout;
 use crate::mailbox::{Watch, read_mailbox};
@@ -38,6 +41,7 @@ pub struct RedisBackend {
     config: Arc<RedisConfig>,
     capabilities: Arc<Capabilities>,
     namespaces: Arc<Mutex<BTreeMap<Name, Namespace>>>,
+    resolver: Resolver,
 }
 
 /// What all sessions in a namespace share.
@@ -52,7 +56,12 @@ impl RedisBackend {
     #[must_use]
     pub fn new(config: RedisConfig) -> Self {
         let capabilities = Arc::new(capabilities_of(&config));
-        Self { config: Arc::new(config), capabilities, namespaces: Arc::default() }
+        Self {
+            config: Arc::new(config),
+            capabilities,
+            namespaces: Arc::default(),
+            resolver: Resolver::default(),
+        }
     }
 
     /// Says why the loss of one server would stop `namespace`, if it would.
@@ -69,7 +78,13 @@ impl RedisBackend {
     ) -> Result<Option<String>, Error> {
         let (layout, topology) =
             (Layout::new(&self.config.prefix, namespace), self.namespace_state(namespace).topology);
-        let client = Client::new(Arc::clone(&self.config), layout, runtime, Arc::clone(&topology))?;
+        let client = Client::new(
+            Arc::clone(&self.config),
+            layout,
+            runtime,
+            self.resolver.clone(),
+            Arc::clone(&topology),
+        )?;
         let found = Box::pin(crate::redundancy::examine(&client, &topology)).await;
         found.map_err(|failure| failure.into_error("examine the servers"))
     }
@@ -101,7 +116,7 @@ impl Backend for RedisBackend {
         check_ttl(&self.capabilities, request.ttl)?;
         let Namespace { history, topology } = self.namespace_state(&request.namespace);
         history.expect_ttl(self.config.hold.max(request.ttl.unwrap_or_default()));
-        let session = open(&self.config, history, topology, request).await?;
+        let session = open(&self.config, &self.resolver, history, topology, request).await?;
         let session = RedisSession::new(session, Arc::clone(&self.capabilities));
         Ok(Arc::new(CheckedSession::new(Arc::new(session))))
     }
@@ -109,6 +124,7 @@ impl Backend for RedisBackend {
 
 fn capabilities_of(config: &RedisConfig) -> Capabilities {
     let mut capabilities = Capabilities::new("redis", Scope::Hosts);
+    capabilities.uses_connections = true;
     // The clock of the server counts microseconds.
     capabilities.ttl_step = Duration::from_micros(1);
     // A primary that was replaced, and does not know it yet, answers from its old state.
@@ -141,7 +157,7 @@ fn capabilities_of(config: &RedisConfig) -> Capabilities {
         // No other server replaces one that is reached by a local socket.
         Site::One(Address::Socket(_)) => true,
         // Another server may appear behind the same name.
-        Site::One(_) => config.checks_name,
+        Site::One(_) => config.checks_name || config.is_never_replaced,
         Site::Sentinel { .. } | Site::Cluster(_) => config.acks == Acks::All,
     };
     capabilities
@@ -207,25 +223,29 @@ impl SessionProtocol for RedisSession {
 }
 
 const OPEN: &str = "open a session";
+const OPEN_PATIENCE: Duration = Duration::from_secs(5);
 const CHECK_SPREAD_MICROS: u64 = 1_000_000;
 
 /// Opens what `request` asks for.
 async fn open(
     config: &Arc<RedisConfig>,
+    resolver: &Resolver,
     history: Arc<History>,
     topology: Arc<Topology>,
     request: SessionRequest,
 ) -> Result<Arc<SessionInner>, Error> {
-    let give_up = request.runtime.now() + Duration::from_secs(5).max(config.timeout * 3);
+    let began = request.runtime.now();
+    let since = resolver.mark();
     let mut backoff = Backoff::urgent();
     loop {
         let layout = Layout::new(&config.prefix, &request.namespace);
         let runtime = Arc::clone(&request.runtime);
-        let client = Client::new(Arc::clone(config), layout, runtime, Arc::clone(&topology))?;
+        let client =
+            Client::new(Arc::clone(config), layout, runtime, resolver.clone(), Arc::clone(&topology))?;
         // Each attempt has its own id, so it cannot be confused with an earlier one. An abandoned
         // session owns nothing, and ends by its ttl.
         let session = SessionInner::new(client, Arc::clone(&history), id(&request)?, request.ttl);
-        let failure = match attempt(&session, &request).await {
+        let failure = match attempt(&session, &request, since).await {
             Ok(()) => {
                 let session = Arc::new(session);
                 session.context.spawn("redis-mailbox", read_mailbox(Arc::clone(&session)));
@@ -238,7 +258,9 @@ async fn open(
             }
             Err(failure) => failure,
         };
-        if !failure.is_transient() || request.runtime.now() >= give_up {
+        // A new call would need a new look-up, which takes as long.
+        let patience = if failure.awaits_look_up() { LOOK_UP_MAX } else { OPEN_PATIENCE };
+        if !failure.is_transient() || request.runtime.now() >= began + patience.max(config.timeout * 3) {
             return Err(failure.into_error(OPEN));
         }
         let awaits_upgrade = failure.awaits_upgrade();
@@ -251,12 +273,12 @@ async fn open(
     }
 }
 
-async fn attempt(session: &SessionInner, request: &SessionRequest) -> Result<(), Failure> {
+async fn attempt(session: &SessionInner, request: &SessionRequest, since: LookUpMark) -> Result<(), Failure> {
     let channel = session.requests.channel(&session.client).await?;
     refuse_eviction(session, &channel)?;
     // The opening counts as a renewal. The name is checked first, so that a failure leaves no session.
     if request.ttl.is_some() {
-        session.client.check_name_of_new(&channel).await?;
+        session.client.check_name_since(since, &channel, session.config().timeout).await?;
     }
     let ttl = request.ttl.map_or(0, micros);
     let call = Call::new(Script::Open, session.caller());

@@ -1,20 +1,21 @@
 //! Requests to the primary: connections that are logged in and checked, and timeouts.
 
 use std::future::poll_fn;
+use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 
 use ha_core::Error;
-use ha_core::backend::lock;
+use ha_core::backend::{LookUpMark, Resolver, lock};
 use ha_core::log;
 use ha_core::runtime::{Instant, Runtime, within};
 use ha_core::tls::TlsClient;
 use redis::{Cmd, Value};
 
 use crate::config::{Acks, Address, RedisConfig, RedisTls};
-use crate::connection::{Connection, Dialer, Route, command};
+use crate::connection::{Connection, Dialer, command};
 use crate::error::{Failure, FailureKind};
 use crate::identity::{NameCheck, Reached};
 use crate::info::ServerInfo;
@@ -52,6 +53,10 @@ pub(crate) struct Channel {
     transport: Connection,
     info: ServerInfo,
     primary: Arc<Primary>,
+    /// A mark from before it began to connect.
+    opened: LookUpMark,
+    /// The address of its name, if that had only one.
+    only_address: Option<SocketAddr>,
     /// The certificates with which it was opened.
     security: Option<TlsClient>,
     /// When the latest shared check of the name began, and its result.
@@ -69,11 +74,12 @@ impl Client {
         config: Arc<RedisConfig>,
         layout: Layout,
         runtime: Arc<dyn Runtime>,
+        resolver: Resolver,
         topology: Arc<Topology>,
     ) -> Result<Self, Error> {
         config.tls.as_ref().map(RedisTls::load).transpose()?;
         Ok(Self {
-            dialer: Dialer { config, runtime },
+            dialer: Dialer { config, runtime, resolver },
             layout,
             topology,
             starting: Mutex::default(),
@@ -132,8 +138,9 @@ impl Client {
     async fn connect_to(&self, primary: &Arc<Primary>, turn: u64) -> Result<Channel, Failure> {
         self.check_started(&primary.address).await?;
         let security = self.dialer.security()?;
-        let connection =
-            self.dialer.dial(&primary.address, turn, security.clone(), primary.connection()).await?;
+        let opened = self.dialer.resolver.mark();
+        let route = self.dialer.route(&primary.address).await?.in_turn(turn);
+        let connection = self.dialer.dial(&route, security.as_ref(), primary.connection()).await?;
         // After the dial, so that an outage of the server causes no calls of the source.
         let credentials = match &self.dialer.config.login {
             Some(login) => Some(login.current(&self.dialer.runtime).await?),
@@ -160,6 +167,8 @@ impl Client {
             transport: connection,
             info,
             primary: Arc::clone(primary),
+            opened,
+            only_address: route.only_address(),
             security,
             name_checked: tokio::sync::Mutex::default(),
             checked: AtomicU64::new(0),
@@ -217,7 +226,17 @@ impl Client {
     /// Succeeds only if the URL has led to the server of `channel` since this call began. If it
     /// leads to another primary, all connections to the old one end.
     pub(crate) async fn check_name(&self, channel: &Channel, limit: Duration) -> Result<(), Failure> {
-        if !self.dialer.config.checks_name {
+        self.check_name_since(self.dialer.resolver.mark(), channel, limit).await
+    }
+
+    /// Like [`check_name`](Self::check_name), counted from the mark `since`.
+    pub(crate) async fn check_name_since(
+        &self,
+        since: LookUpMark,
+        channel: &Channel,
+        limit: Duration,
+    ) -> Result<(), Failure> {
+        if !self.dialer.config.checks_name || self.is_own_proof(since, channel).await {
             return Ok(());
         }
         let check = NameCheck {
@@ -227,6 +246,7 @@ impl Client {
             security: self.dialer.security().unwrap_or_else(|_| channel.security.clone()),
             open: &channel.transport,
             server: &channel.info,
+            since,
             limit,
         };
         let reached = Box::pin(check.run()).await;
@@ -241,17 +261,14 @@ impl Client {
         }
     }
 
-    /// Like [`check_name`](Self::check_name), counted from when `channel` began to connect. If the name
-    /// has one address, that connection is the proof.
-    pub(crate) async fn check_name_of_new(&self, channel: &Channel) -> Result<(), Failure> {
-        let (address, limit) = (&channel.primary.address, self.dialer.config.timeout);
-        if self.dialer.config.checks_name
-            && channel.info.id.is_some()
-            && self.dialer.in_time(address, limit, Route::all(address)).await?.len() == 1
-        {
-            return Ok(());
+    /// Whether `channel` itself shows where the name leads: it was opened after `since`, and a look-up
+    /// from that time has found only its address.
+    async fn is_own_proof(&self, since: LookUpMark, channel: &Channel) -> bool {
+        if channel.opened < since || channel.info.id.is_none() || channel.only_address.is_none() {
+            return false;
         }
-        self.check_name(channel, limit).await
+        let found = self.dialer.route_since(since, &channel.primary.address).await;
+        found.is_ok_and(|route| route.only_address() == channel.only_address)
     }
 
     /// Like [`check_name`](Self::check_name), but the pipelined calls of a channel share a check.

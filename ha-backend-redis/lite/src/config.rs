@@ -27,6 +27,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
 /// | `?sentinel_password_file=` | [`sentinel_credentials_from`](Self::sentinel_credentials_from) | none |
 /// | `/2`, with sentinels `?db=2` | [`database`](Self::database) | 0 |
 /// | `?acks=all`, `?acks=1` | [`acks`](Self::acks) | `all` with sentinels and in a cluster, 0 with one server |
+/// | `?failover=none` | [`without_failover`](Self::without_failover) | `async`: another server may take over the name |
 /// | `?prefix=ha` | [`prefix`](Self::prefix) | `ha`: all keys begin with it |
 /// | `?timeout=1s` | [`timeout`](Self::timeout) | 1 s for each attempt of a request |
 /// | `?hold=60s` | [`recovery_hold`](Self::recovery_hold) | the longest ttl known |
@@ -44,6 +45,8 @@ pub struct RedisConfig {
     pub(crate) acks: Acks,
     /// Whether a renewal counts only while the URL still leads to the server that answered it.
     pub(crate) checks_name: bool,
+    /// Whether the user has declared that no other server ever takes over the name.
+    pub(crate) is_never_replaced: bool,
     pub(crate) database: u16,
     pub(crate) prefix: String,
     pub(crate) timeout: Duration,
@@ -110,6 +113,7 @@ impl RedisConfig {
             // A failover can forget a renewal that no replica has. A single server has no failover.
             acks: if site.has_failover() { Acks::All } else { Acks::None },
             checks_name: matches!(site, Site::One(Address::Tcp { .. })),
+            is_never_replaced: false,
             site,
             login: None,
             sentinel_login: None,
@@ -188,6 +192,25 @@ impl RedisConfig {
         }
         self.acks = acks;
         self.checks_name &= acks != Acks::None;
+        Ok(self)
+    }
+
+    /// Declares that no other server ever takes over the name or the address of this one.
+    ///
+    /// A renewal then needs neither a look-up nor a new connection. So the grants outlast an outage of the
+    /// name servers, and limits on connections. If a replica does take over, two sessions can hold the
+    /// same grant for as long as the old server answers.
+    ///
+    /// # Errors
+    /// `InvalidInput` with sentinels and in a cluster.
+    pub fn without_failover(mut self) -> Result<Self, Error> {
+        if self.site.has_failover() {
+            return Err(invalid(
+                "failover=none is for one server, but sentinels and clusters replace theirs",
+            ));
+        }
+        self.is_never_replaced = true;
+        self.checks_name = false;
         Ok(self)
     }
 
@@ -314,6 +337,7 @@ const OPTIONS: &[&str] = &[
     "first_use",
     "eviction",
     "acks",
+    "failover",
     "db",
     "sentinel_user",
     "sentinel_password",
@@ -351,6 +375,9 @@ impl RedisConfig {
         }
         if let Some(acks) = options.text("acks") {
             config = config.acks(acks_of(acks)?)?;
+        }
+        if options.choice("failover", &[("none", true), ("async", false)])? == Some(true) {
+            config = config.without_failover()?;
         }
         if let Some(prefix) = options.text("prefix") {
             config = config.prefix(prefix)?;

@@ -1,6 +1,6 @@
 //! Why a request failed, and what that means for its effect.
 
-use std::fmt;
+use std::{fmt, io};
 
 use ha_core::spi::Visible;
 use ha_core::{Error, ErrorKind};
@@ -53,6 +53,11 @@ const KEYS: &str = "another program or another release uses these keys; choose a
 const SERVICE: &str = "the manual lists the Redis servers and managed services that are supported";
 const DATABASE: &str = "choose another database in the url, such as redis://host/0";
 const TOO_MANY_CLIENTS: &str = "raise its maxclients, or close connections of others; it is tried again";
+const TOO_MANY_FILES: &str = "raise this process's limit on open files; it is tried again";
+const SLOW_LOOK_UP: &str = "check the name servers of this host; the look-up continues";
+
+/// What the system says if a process has no free file descriptor.
+const NO_DESCRIPTOR: &str = "Too many open files";
 
 /// What scripts answer while sessions of an earlier format are in the namespace.
 const UPGRADE: &str = "UPGRADE";
@@ -149,6 +154,32 @@ impl Failure {
             FailureKind::Corrupt => "no supported server answers like this; check its release and the keys",
         };
         Self { kind, text: text.to_string(), advice, said: None, is_refused_login: false }
+    }
+
+    /// A failed call of the operating system, before any request.
+    pub(crate) fn of_system(text: impl fmt::Display) -> Self {
+        let failure = Self::new(FailureKind::NotSent, text);
+        if failure.text.contains(NO_DESCRIPTOR) { failure.advising(TOO_MANY_FILES) } else { failure }
+    }
+
+    /// A look-up that has failed, or has not ended yet.
+    pub(crate) fn of_look_up(error: &io::Error) -> Self {
+        let failure = Self::of_system(error);
+        match error.kind() {
+            io::ErrorKind::TimedOut => failure.advising(SLOW_LOOK_UP),
+            _ if failure.lacks_room() => failure,
+            _ => failure.advising("check the name, and the name servers of this host"),
+        }
+    }
+
+    /// Whether a look-up is still under way.
+    pub(crate) fn awaits_look_up(&self) -> bool {
+        self.advice == SLOW_LOOK_UP
+    }
+
+    /// Whether the server or this process has no room for another connection.
+    pub(crate) fn lacks_room(&self) -> bool {
+        [NO_DESCRIPTOR, "max number of clients"].iter().any(|phrase| self.text.contains(phrase))
     }
 
     /// Replaces the advice.

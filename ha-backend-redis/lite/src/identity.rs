@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
+use ha_core::backend::LookUpMark;
 use ha_core::runtime::{Runtime, within};
 use ha_core::tls::TlsClient;
 use redis::Value;
@@ -33,7 +34,7 @@ const REPLICAS_MAX: usize = 8;
 /// How many entries of the `ACL LOG` are read. A server keeps this many by default.
 const LOG_ENTRIES: &[u8] = b"128";
 
-const OPT_OUT: &str = "if no other server ever takes over this name, acks=0 skips this check";
+const OPT_OUT: &str = "if no other server ever takes over this name, failover=none skips this check";
 const REFUSED: &str = "give this process a valid password; without one, the check needs +acl|log";
 
 /// The server that a new connection has reached.
@@ -51,6 +52,9 @@ pub(crate) struct NameCheck<'a> {
     /// A connection that is logged in, and what its server has reported.
     pub(crate) open: &'a Connection,
     pub(crate) server: &'a ServerInfo,
+    /// The look-up has to begin after this mark.
+    pub(crate) since: LookUpMark,
+    /// The time for the connections. A slow look-up has its own.
     pub(crate) limit: Duration,
 }
 
@@ -62,11 +66,12 @@ impl NameCheck<'_> {
             return Err(Failure::new(FailureKind::Unsupported, text).advising(OPT_OUT));
         }
         let asking = async {
-            let routes = Route::all(self.address).await?;
+            let routes = self.dialer.route_since(self.since, self.address).await?.orders();
             let answers = routes.iter().map(|route| self.follow(route)).collect();
-            conclude(&*self.dialer.runtime, self.limit / 4, answers).await
+            let concluding = conclude(&*self.dialer.runtime, self.limit / 4, answers);
+            self.dialer.in_time(self.address, self.limit, concluding).await
         };
-        self.dialer.in_time(self.address, self.limit, asking).await.map_err(|failure| {
+        asking.await.map_err(|failure| {
             let text = format!("cannot confirm that {} still leads to the same server", self.address);
             let advice = if failure.is_denial() { REFUSED } else { OPT_OUT };
             Failure::new(FailureKind::NotSent, format_args!("{text}: {failure}")).advising(advice)

@@ -78,7 +78,8 @@ async fn replication(
     address: &Address,
     login: Option<Credentials>,
 ) -> Result<Value, Failure> {
-    let connection = dialer.dial(address, 0, dialer.security()?, CancellationToken::new()).await?;
+    let route = dialer.route(address).await?;
+    let connection = dialer.dial(&route, dialer.security()?.as_ref(), CancellationToken::new()).await?;
     if let Some(login) = login {
         login.send(&connection).await?;
     }

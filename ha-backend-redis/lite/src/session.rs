@@ -2,11 +2,13 @@
 //! sessions.
 
 use std::fmt;
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ha_core::backend::{EndReason, Retry, SessionContext, lock};
+use futures_util::FutureExt as _;
+use ha_core::backend::{EndReason, LookUpMark, Retry, SessionContext, lock};
 use ha_core::log;
 use ha_core::runtime::{Backoff, Instant, Runtime, within};
 use ha_core::spi::{Lineage, Renewal, SessionId};
@@ -30,6 +32,9 @@ const RENEW: &str = "renew the session";
 
 /// A connection that has just broken says nothing about the server, so a renewal tries a new one.
 const RENEW_ATTEMPTS: usize = 2;
+
+/// The time in which a server notices that a connection is closed.
+const CLOSING: Duration = Duration::from_millis(20);
 
 const END: &str = "end the session";
 
@@ -190,10 +195,11 @@ impl SessionInner {
         let mut call = Call::new(Script::Renew, self.caller()).with(micros(ttl).to_string());
         let upkeep = self.add_upkeep(&mut call);
         let limit = self.config().timeout.min(ttl / 4);
+        let since = self.client.dialer.resolver.mark();
         let mut attempt = 1;
         loop {
             let answered = match self.renewals.channel(&self.client).await {
-                Ok(channel) => self.renew_on(&channel, &call, limit).await,
+                Ok(channel) => self.renew_on(&channel, &call, since, limit).await,
                 Err(failure) => Err(failure),
             };
             self.context.end().check(RENEW)?;
@@ -209,18 +215,39 @@ impl SessionInner {
         }
     }
 
-    async fn renew_on(&self, channel: &Channel, call: &Call, limit: Duration) -> Result<Answer, Failure> {
+    async fn renew_on(
+        &self,
+        channel: &Channel,
+        call: &Call,
+        since: LookUpMark,
+        limit: Duration,
+    ) -> Result<Answer, Failure> {
         // The check begins after the instant from which the renewal counts. If the URL still leads
-        // to this server, the hold of any successor begins later.
-        let (answer, named) = tokio::join!(
-            self.call_acknowledged(channel, call, limit),
-            self.client.check_name(channel, limit)
-        );
-        let answer = answer?;
-        if answer.status == Status::Done {
-            named?;
+        // to this server, the hold of any successor begins later. That holds however late the look-up
+        // is answered. The core takes no renewal after the deadline.
+        let mut checking = pin!(self.client.check_name_since(since, channel, limit).fuse());
+        let mut calling = pin!(self.call_acknowledged(channel, call, limit));
+        let mut checked = None;
+        let answer = loop {
+            tokio::select! {
+                biased;
+                answer = &mut calling => break answer?,
+                result = &mut checking => checked = Some(result),
+            }
+        };
+        if answer.status != Status::Done {
+            return Ok(answer);
         }
-        Ok(answer)
+        let checked = match checked {
+            Some(checked) => checked,
+            None => checking.await,
+        };
+        if checked.as_ref().is_err_and(Failure::lacks_room) {
+            // The next attempt connects in the place of this channel, and so needs no further connection.
+            channel.leave();
+            self.runtime().sleep_until(self.now() + CLOSING.min(limit / 4)).await;
+        }
+        checked.map(|()| answer)
     }
 
     /// Calls a script that renews or opens the session. Its answer counts once enough replicas have

@@ -96,3 +96,12 @@ fn a_site_is_shown_as_operators_know_it() {
     assert_eq!(at("app:trustno1@h").to_string(), "…:26379");
     assert_eq!(Site::One(Address::Socket("/run/r.sock".into())).to_string(), "/run/r.sock");
 }
+
+#[test]
+fn only_one_server_can_be_declared_as_never_replaced() {
+    let parse = |url: &str| RedisConfig::from_url(&url.parse().unwrap());
+    assert!(parse("redis://h?failover=async").unwrap().checks_name);
+    assert!(!parse("redis://h?failover=None").unwrap().checks_name);
+    let refusal = parse("redis+sentinel://h/main?failover=none").unwrap_err().to_string();
+    assert!(refusal.contains("failover=none is for one server"), "{refusal}");
+}

@@ -19,13 +19,14 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use ha_core::Error;
+use ha_core::backend::{LookUpMark, Resolver};
 use ha_core::runtime::{BoxFuture, Runtime, within};
 use ha_core::tls::TlsClient;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Cmd, RedisConnectionInfo, RedisWrite as _, Value};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpStream, lookup_host};
+use tokio::net::TcpStream;
 use tokio::task::unconstrained;
 use tokio_util::sync::CancellationToken;
 
@@ -158,11 +159,15 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
 const SILENCE: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_secs(10);
 
+/// How long a check of a name waits for its look-up. That is enough for two name servers that are down.
+pub(crate) const LOOK_UP_MAX: Duration = Duration::from_secs(12);
+
 /// Opens connections as a configuration says.
 #[derive(Clone, Debug)]
 pub(crate) struct Dialer {
     pub(crate) config: Arc<RedisConfig>,
     pub(crate) runtime: Arc<dyn Runtime>,
+    pub(crate) resolver: Resolver,
 }
 
 impl Dialer {
@@ -173,20 +178,34 @@ impl Dialer {
         self.config.tls.as_ref().map(RedisTls::load).transpose().map_err(failed)
     }
 
+    /// Returns the way to `address`. If look-ups are slow or fail, it is the last one that was found.
+    pub(crate) async fn route<'a>(&self, address: &'a Address) -> Result<Route<'a>, Failure> {
+        let Address::Tcp { host, port } = address else { return Ok(Route::new(address, Vec::new())) };
+        // This ends before any limit of a caller, so that the error names the look-up.
+        let found = self.resolver.resolve(host, *port, self.config.timeout * 2 / 5).await;
+        Ok(Route::new(address, found.map_err(|error| Failure::of_look_up(&error))?))
+    }
+
+    /// Returns the way to `address`, by a look-up that has begun after `mark`.
+    pub(crate) async fn route_since<'a>(
+        &self,
+        mark: LookUpMark,
+        address: &'a Address,
+    ) -> Result<Route<'a>, Failure> {
+        let Address::Tcp { host, port } = address else { return Ok(Route::new(address, Vec::new())) };
+        let found = self.resolver.resolve_since(mark, host, *port, LOOK_UP_MAX).await;
+        Ok(Route::new(address, found.map_err(|error| Failure::of_look_up(&error))?))
+    }
+
     /// Opens a connection and sends nothing on it. It ends when `broken` is cancelled.
-    ///
-    /// A name may lead to several servers, of which one is the primary. `turn` chooses the first to
-    /// try.
     pub(crate) async fn dial(
         &self,
-        address: &Address,
-        turn: u64,
-        security: Option<TlsClient>,
+        route: &Route<'_>,
+        security: Option<&TlsClient>,
         broken: CancellationToken,
     ) -> Result<Connection, Failure> {
-        let connecting =
-            Box::pin(async { Route::resolve(address).await?.in_turn(turn).connect(security.as_ref()).await });
-        let stream = self.in_time(address, self.config.timeout, connecting).await?;
+        let stream =
+            self.in_time(route.address, self.config.timeout, Box::pin(route.connect(security))).await?;
         Ok(Connection::start(stream, &*self.runtime, broken))
     }
 
@@ -222,19 +241,23 @@ pub(crate) struct Route<'a> {
 }
 
 impl<'a> Route<'a> {
-    /// Each order that a new connection to `address` can take.
-    pub(crate) async fn all(address: &'a Address) -> Result<Vec<Self>, Failure> {
-        let route = Self::resolve(address).await?;
-        Ok((0..preferred(&route.resolved) as u64).map(|turn| route.clone().in_turn(turn)).collect())
+    fn new(address: &'a Address, resolved: Vec<SocketAddr>) -> Self {
+        Self { address, resolved }
     }
 
-    async fn resolve(address: &'a Address) -> Result<Self, Failure> {
-        let Address::Tcp { host, port } = address else { return Ok(Self { address, resolved: Vec::new() }) };
-        let found = lookup_host((host.as_str(), *port)).await;
-        Ok(Self { address, resolved: found.map_err(|error| unreachable(address, &error))?.collect() })
+    /// Each order that a new connection can take.
+    pub(crate) fn orders(&self) -> Vec<Self> {
+        (0..preferred(&self.resolved) as u64).map(|turn| self.clone().in_turn(turn)).collect()
     }
 
-    fn in_turn(mut self, turn: u64) -> Self {
+    /// The address that every new connection tries first, if there is only one such.
+    pub(crate) fn only_address(&self) -> Option<SocketAddr> {
+        (preferred(&self.resolved) == 1).then(|| self.resolved[0])
+    }
+
+    /// A name may lead to several servers, of which one is the primary. `turn` chooses the first to
+    /// try.
+    pub(crate) fn in_turn(mut self, turn: u64) -> Self {
         rotate(&mut self.resolved, turn);
         self
     }
@@ -245,7 +268,7 @@ impl<'a> Route<'a> {
 }
 
 fn unreachable(address: &Address, error: &io::Error) -> Failure {
-    Failure::new(FailureKind::NotSent, format_args!("cannot connect to {address}: {error}"))
+    Failure::of_system(format_args!("cannot connect to {address}: {error}"))
 }
 
 /// Connects, without a time limit of its own.

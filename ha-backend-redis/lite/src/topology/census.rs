@@ -8,9 +8,10 @@ use std::collections::HashSet;
 
 use ha_core::backend::{fragile_quorum, lock};
 
-use super::{Question, Reports, Topology, VOTERS_MIN, ask};
+use super::asking::{IsDecided, Question, Reports, Until, ask};
+use super::{Report, Topology, VOTERS_MIN};
 use crate::config::Address;
-use crate::connection::{Dialer, Route};
+use crate::connection::Dialer;
 
 /// The most addresses that are taken from answers.
 const DISCOVERED_MAX: usize = 32;
@@ -19,20 +20,23 @@ const DISCOVERED_MAX: usize = 32;
 const SAMPLES: usize = 8;
 
 impl Topology {
-    /// Asks all `candidates`, and the sentinels that the URL does not name.
+    /// Asks all `candidates`, and the sentinels that the URL does not name. Once their answers are
+    /// decisive, it does not wait for those that were silent the last time.
     pub(super) async fn ask_all(
         &self,
         dialer: &Dialer,
         candidates: Vec<Address>,
         question: &Question,
+        is_decided: IsDecided<'_>,
     ) -> Reports {
         match question {
             Question::Sentinel(master) if self.has_unnamed_sentinels() => {
-                let mut asked = Box::pin(self.census(dialer, &Question::Census(master.clone()))).await;
+                let mut asked =
+                    Box::pin(self.census(dialer, &Question::Census(master.clone()), is_decided)).await;
                 self.recount(&mut asked);
                 asked
             }
-            _ => ask(dialer, candidates, question, usize::MAX).await,
+            _ => ask(dialer, &self.silent, candidates, question, Until::Decided(is_decided)).await,
         }
     }
 
@@ -41,7 +45,7 @@ impl Topology {
     }
 
     /// Returns answers of different sentinels.
-    async fn census(&self, dialer: &Dialer, question: &Question) -> Reports {
+    async fn census(&self, dialer: &Dialer, question: &Question, is_decided: IsDecided<'_>) -> Reports {
         let voters;
         let discovered;
         let samples_first;
@@ -55,7 +59,8 @@ impl Topology {
         if samples_first {
             first.extend(self.samples());
         }
-        let mut asked = ask(dialer, first, question, usize::MAX).await;
+        let decides = |reports: &[Report]| is_decided(&once_each(reports.to_vec()));
+        let mut asked = ask(dialer, &self.silent, first, question, Until::Decided(&decides)).await;
         let has_no_ids = !asked.reports.is_empty() && asked.reports.iter().all(|it| it.reporter.is_none());
         if has_no_ids && asked.count == self.named.len() {
             // Without the right to ids, only the hosts of the URL are known to be different sentinels.
@@ -73,7 +78,8 @@ impl Topology {
         if lacks_majority && !samples_first {
             further.extend(self.samples());
         }
-        let second = ask(dialer, further, question, usize::MAX).await;
+        let decides = |reports: &[Report]| decides(&[&asked.reports, reports].concat());
+        let second = ask(dialer, &self.silent, further, question, Until::Decided(&decides)).await;
         asked.reports.extend(second.reports);
         self.count_once(&mut asked);
         asked
@@ -98,12 +104,7 @@ impl Topology {
 
     /// Keeps the latest answer of each sentinel, and remembers the addresses in them.
     fn count_once(&self, asked: &mut Reports) {
-        let mut ids = HashSet::new();
-        asked.reports.reverse();
-        asked.reports.retain(|report| match &report.reporter {
-            Some(reporter) => ids.insert(reporter.id.clone()),
-            None => false,
-        });
+        asked.reports = once_each(std::mem::take(&mut asked.reports));
         if asked.reports.is_empty() {
             return;
         }
@@ -120,7 +121,7 @@ impl Topology {
     /// Says why the sentinels or the primaries of the cluster cannot spare one, if they cannot.
     pub(crate) async fn fragile_voters(&self, dialer: &Dialer) -> Option<String> {
         let question = self.question.as_ref()?;
-        let asked = self.ask_all(dialer, self.all(), question).await;
+        let asked = self.ask_all(dialer, self.all(), question, &|_| false).await;
         let voters = lock(&self.known).voters;
         let answers = asked.reports.len();
         let kind = if matches!(question, Question::Cluster(_)) { "primaries" } else { "sentinels" };
@@ -140,10 +141,18 @@ impl Topology {
         }
         let mut addresses = 0;
         for host in &self.named {
-            if let Ok(routes) = dialer.in_time(host, dialer.config.timeout, Route::all(host)).await {
-                addresses += routes.len();
+            if let Ok(route) = dialer.route(host).await {
+                addresses += route.orders().len();
             }
         }
         fragile_quorum(voters, addresses, &[]).map(|reason| format!("{kind}: {reason}"))
     }
+}
+
+/// The latest answer of each sentinel that has identified itself.
+fn once_each(mut reports: Vec<Report>) -> Vec<Report> {
+    let mut ids = HashSet::new();
+    reports.reverse();
+    reports.retain(|report| report.reporter.as_ref().is_some_and(|reporter| ids.insert(reporter.id.clone())));
+    reports
 }

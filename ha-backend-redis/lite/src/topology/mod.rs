@@ -8,6 +8,7 @@
 //! All sessions of a process share this knowledge. Once one of them learns of a new primary, the
 //! connections of all to the old one end.
 
+mod asking;
 mod census;
 pub(crate) mod cluster;
 mod primary;
@@ -19,15 +20,11 @@ use std::time::Duration;
 use ha_core::backend::lock;
 use ha_core::log;
 use ha_core::runtime::{Backoff, Instant};
-use ha_core::tls::TlsClient;
-use redis::Value;
-use tokio::sync::mpsc;
-use tokio_util::sync::CancellationToken;
 
 use crate::config::{Acks, Address, RedisConfig, Site};
-use crate::connection::{Dialer, command};
+use crate::connection::Dialer;
 use crate::error::{Failure, FailureKind};
-use crate::login::{Credentials, ask_logged_in};
+use asking::{Question, Reports, Silent, Until, ask};
 use primary::Report;
 
 pub(crate) use cluster::slot;
@@ -51,6 +48,7 @@ pub(crate) struct Topology {
     named: Vec<Address>,
     known: Mutex<State>,
     asking: tokio::sync::Mutex<()>,
+    silent: Silent,
 }
 
 #[derive(Debug)]
@@ -94,7 +92,13 @@ impl Topology {
             sentinels: Vec::new(),
             needs_samples: false,
         };
-        Self { question, named, known: Mutex::new(known), asking: tokio::sync::Mutex::default() }
+        Self {
+            question,
+            named,
+            known: Mutex::new(known),
+            asking: tokio::sync::Mutex::default(),
+            silent: Silent::default(),
+        }
     }
 
     /// Finds the primary for a new connection. Concurrent callers share one answer.
@@ -116,11 +120,11 @@ impl Topology {
         }
         let candidates = self.candidates(dialer);
         let most = candidates.len() / 2 + 1;
-        let mut asked = ask(dialer, candidates.clone(), question, most).await;
+        let mut asked = ask(dialer, &self.silent, candidates.clone(), question, Until::Answers(most)).await;
         // An earlier epoch counts only if all agree, as after a new setup. And a name that has led to
         // a silent sentinel may stand for others.
         if self.is_older(&asked) || (asked.reports.is_empty() && self.has_unnamed_sentinels()) {
-            asked = self.ask_all(dialer, candidates, question).await;
+            asked = self.ask_all(dialer, candidates, question, &|_| false).await;
         }
         let found = self.learn(asked, dialer);
         if found.is_err() {
@@ -173,7 +177,7 @@ impl Topology {
         }
         let mut candidates = self.candidates(dialer);
         candidates.truncate(1);
-        let asked = ask(dialer, candidates, question, 1).await;
+        let asked = ask(dialer, &self.silent, candidates, question, Until::Answers(1)).await;
         let may_be_fewer = self.has_unnamed_sentinels()
             && asked.reports.iter().any(|it| it.voters < lock(&self.known).voters);
         if self.hear(&asked) && !may_be_fewer {
@@ -181,7 +185,7 @@ impl Topology {
         }
         // Sentinels that were set up anew name another primary without a later epoch. All of them
         // have to agree then.
-        let asked = self.ask_all(dialer, self.candidates(dialer), question).await;
+        let asked = self.ask_all(dialer, self.candidates(dialer), question, &|_| false).await;
         if let Some(latest) = latest(&asked.reports).filter(|_| asked.is_unanimous()) {
             lock(&self.known).adopt(latest);
         }
@@ -206,14 +210,20 @@ impl Topology {
     /// knows a successor.
     pub(crate) async fn vouch(&self, dialer: &Dialer, primary: &Primary) -> bool {
         let Some(question) = &self.question else { return false };
-        let asked = self.ask_all(dialer, self.all(), question).await;
+        let says_so = |one: &&Report| one.is_voter && one.is_well && one.name == primary.name;
+        // Each renewal would otherwise wait for a voter that is gone.
+        let is_decided = |reports: &[Report]| {
+            let known = lock(&self.known).voters.max(self.named.len());
+            reports.iter().filter(says_so).count()
+                > reports.iter().map(|one| one.voters).fold(known, usize::max) / 2
+        };
+        let asked = self.ask_all(dialer, self.all(), question, &is_decided).await;
         // A sentinel that was reset knows no other one, and would be a majority by itself.
         let named = if matches!(question, Question::Sentinel(_)) { asked.count } else { 0 };
         let voters = asked.reports.iter().map(|one| one.voters).max().unwrap_or(0).max(named);
         // A cluster with fewer than three primaries has no automatic failover. An operator or a
         // managed service replaces a primary without a vote, so no node can rule that out.
         let is_decided_elsewhere = matches!(question, Question::Cluster(_)) && voters < VOTERS_MIN;
-        let says_so = |one: &&Report| one.is_voter && one.is_well && one.name == primary.name;
         let says_otherwise = |one: &Report| one.epoch > primary.epoch() && one.name != primary.name;
         let is_replaced = asked.reports.iter().any(says_otherwise);
         let vouching: Vec<&Report> = asked.reports.iter().filter(says_so).collect();
@@ -328,141 +338,6 @@ fn latest(reports: &[Report]) -> Option<&Report> {
 
 fn unknown_primary(reason: &str) -> Failure {
     Failure::new(FailureKind::NotSent, format_args!("the primary is not known: {reason}"))
-}
-
-/// A question about the primary.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Question {
-    /// Which server is the primary of this name.
-    Sentinel(String),
-    /// The same, and which sentinel answers, and which others it knows.
-    Census(String),
-    /// Which node has this slot.
-    Cluster(u16),
-}
-
-impl Question {
-    fn commands(&self) -> Vec<Vec<&[u8]>> {
-        let (Self::Sentinel(master) | Self::Census(master)) = self else {
-            return vec![vec![b"CLUSTER", b"SLOTS"], vec![b"CLUSTER", b"NODES"]];
-        };
-        // In this order the address is never older than the epoch that comes with it.
-        let mut commands: Vec<Vec<&[u8]>> = vec![
-            vec![b"SENTINEL", b"MASTER", master.as_bytes()],
-            vec![b"SENTINEL", b"GET-MASTER-ADDR-BY-NAME", master.as_bytes()],
-        ];
-        if matches!(self, Self::Census(_)) {
-            commands.push(vec![b"SENTINEL", b"MYID"]);
-            commands.push(vec![b"SENTINEL", b"SENTINELS", master.as_bytes()]);
-        }
-        commands
-    }
-}
-
-/// The answers to one question.
-#[derive(Debug, Default)]
-struct Reports {
-    reports: Vec<Report>,
-    /// How many sentinels or nodes were asked.
-    count: usize,
-    /// Why one of them did not answer.
-    failure: Option<Failure>,
-}
-
-impl Reports {
-    /// Whether all of them answered, and name the same primary.
-    fn is_unanimous(&self) -> bool {
-        self.reports.len() == self.count && self.reports.windows(2).all(|pair| pair[0].name == pair[1].name)
-    }
-}
-
-/// Asks one sentinel or node.
-#[derive(Clone)]
-struct Asker {
-    dialer: Dialer,
-    security: Option<TlsClient>,
-    question: Question,
-}
-
-/// Asks all `candidates` at once, until `enough` have answered or the time is over.
-async fn ask(dialer: &Dialer, candidates: Vec<Address>, question: &Question, enough: usize) -> Reports {
-    let security = match dialer.security() {
-        Ok(security) => security,
-        Err(failure) => {
-            return Reports { count: candidates.len(), failure: Some(failure), ..Reports::default() };
-        }
-    };
-    let asker = Asker { dialer: dialer.clone(), security, question: question.clone() };
-    let mut asked = Reports { count: candidates.len(), ..Reports::default() };
-    let (answers, mut answered) = mpsc::unbounded_channel();
-    for address in candidates {
-        let (asker, answers) = (asker.clone(), answers.clone());
-        let task = async move {
-            // The receiver is gone once enough have answered.
-            answers.send(asker.ask_in_time(&address).await).ok();
-        };
-        dialer.runtime.spawn("redis-ask", Box::pin(task));
-    }
-    drop(answers);
-    while let Some(answer) = answered.recv().await {
-        match answer {
-            Ok(report) => asked.reports.push(report),
-            Err(failure) => {
-                log::debug!(%failure, "cannot ask for the primary");
-                // A refusal says more than silence.
-                if asked.failure.is_none() || !failure.is_transient() || failure.is_refused_login() {
-                    asked.failure = Some(failure);
-                }
-            }
-        }
-        if asked.reports.len() >= enough {
-            break;
-        }
-    }
-    asked
-}
-
-impl Asker {
-    async fn ask_in_time(&self, address: &Address) -> Result<Report, Failure> {
-        let login = match &self.question {
-            Question::Sentinel(_) | Question::Census(_) => &self.dialer.config.sentinel_login,
-            Question::Cluster(_) => &self.dialer.config.login,
-        };
-        let limit = self.dialer.config.timeout / 2;
-        let ask = |credentials| self.dialer.in_time(address, limit, self.ask(address, credentials));
-        ask_logged_in(login.as_ref(), &self.dialer.runtime, limit / 2, ask).await
-    }
-
-    async fn ask(&self, address: &Address, credentials: Option<Credentials>) -> Result<Report, Failure> {
-        let (turn, security) = (self.dialer.runtime.random(), self.security.clone());
-        let connection = self.dialer.dial(address, turn, security, CancellationToken::new()).await?;
-        let send = |parts: &[&[u8]]| connection.send(command(parts));
-        // All commands go out before the first answer is awaited.
-        let logged_in = credentials.map(|credentials| credentials.send(&connection));
-        let answers: Vec<_> = self.question.commands().iter().map(|parts| send(parts)).collect();
-        if let Some(logged_in) = logged_in {
-            logged_in.await.map_err(|failure| failure.instead_of_the_primary(address))?;
-        }
-        let mut told = Vec::with_capacity(answers.len());
-        for answer in answers {
-            told.push(match answer.await {
-                Ok(reply) => reply,
-                // The user may lack the right to the second question.
-                Err(failure) if failure.kind == FailureKind::Denied && !told.is_empty() => Value::Nil,
-                // An old sentinel does not know the further ones.
-                Err(_) if told.len() >= 2 => Value::Nil,
-                Err(failure) => return Err(failure.instead_of_the_primary(address)),
-            });
-        }
-        let report = match (&self.question, &told[..]) {
-            (Question::Sentinel(_), [master, named]) => sentinel::report(master, named),
-            (Question::Census(_), [master, named, id, others]) => sentinel::report(master, named)
-                .map(|report| Report { reporter: sentinel::reporter(id, others), ..report }),
-            (Question::Cluster(slot), [slots, nodes]) => cluster::report(address, *slot, slots, nodes),
-            _ => Err("its answer is incomplete"),
-        };
-        report.map_err(|reason| Failure::new(FailureKind::NotSent, format_args!("{address}: {reason}")))
-    }
 }
 
 #[cfg(test)]

@@ -119,7 +119,7 @@ fn asking(config: RedisConfig) -> (Dialer, Arc<Topology>) {
     let layout = Layout::new("ha", &Name::parse("n").unwrap());
     let topology = Arc::new(Topology::new(&config, layout.state()));
     let runtime = Arc::new(TokioRuntime::current().unwrap());
-    (Dialer { config, runtime }, topology)
+    (Dialer { config, runtime, resolver: ha_core::backend::Resolver::default() }, topology)
 }
 
 /// Asks as a process does that is connected, once every three seconds.
@@ -241,6 +241,17 @@ async fn most_sentinels_have_to_vouch_for_a_primary_and_none_may_know_better() {
     sentinels[1].is_silent();
     sentinels[2].says_with(1, 5, "master", "2", "0");
     assert!(!topology.vouch(&dialer, &primary).await, "it has begun anew, and knows no other one");
+}
+
+#[tokio::test]
+async fn a_sentinel_that_stays_silent_delays_only_the_first_vote() {
+    let (sentinels, mut dialer, topology) = site().await;
+    let primary = topology.find(&dialer).await.unwrap();
+    sentinels[0].is_silent();
+    assert!(topology.vouch(&dialer, &primary).await);
+    dialer.config = Arc::new(RedisConfig::clone(&dialer.config).timeout(Duration::from_secs(60)).unwrap());
+    let vote = tokio::time::timeout(Duration::from_secs(20), topology.vouch(&dialer, &primary));
+    assert!(vote.await.expect("the vote has waited for the silent sentinel"));
 }
 
 #[tokio::test]
