@@ -12,6 +12,7 @@ use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+use crate::clock;
 use crate::failure::{Cause, Failure, Result};
 use crate::{listen, systemd};
 
@@ -39,6 +40,10 @@ pub(crate) struct Flags {
     /// [variable: HA_TTL]
     #[arg(long, global = true, value_name = "TIME")]
     ttl: Option<String>,
+    /// The time between renewals; a shorter one outlasts a longer outage of the store; default: about
+    /// a third of the ttl [variable: HA_RENEW_EVERY]
+    #[arg(long, global = true, value_name = "TIME")]
+    renew_every: Option<String>,
     /// How long to wait for the store; default: 10s [variable: HA_CONNECT_TIMEOUT]
     #[arg(long, global = true, value_name = "TIME")]
     connect_timeout: Option<String>,
@@ -89,6 +94,7 @@ impl Flags {
             ("HA_NAMESPACE", &self.namespace),
             ("HA_NODE", &self.node),
             ("HA_TTL", &self.ttl),
+            ("HA_RENEW_EVERY", &self.renew_every),
             ("HA_CONNECT_TIMEOUT", &self.connect_timeout),
             ("HA_REQUIRE", &self.require),
             ("HA_PASSWORD_FILE", &self.password_file),
@@ -339,17 +345,27 @@ impl Settings {
         role: &Role,
         failed: impl Fn(&ha::Error),
     ) -> Result<Coordinator> {
+        let began = clock::now();
         loop {
             match self.connect(role).await {
                 Err(error) if error.is_transient() || error.kind() == ErrorKind::Timeout => {
                     failed(&error);
                     tracing::warn!("waiting for the store: {error}");
                     systemd::status(format_args!("waiting for the store: {error}"));
-                    tokio::time::sleep(Duration::from_secs(1)).await;
+                    tokio::time::sleep(Duration::from_secs(1).max(self.quiet_time(began))).await;
                 }
                 connected => return Ok(connected?),
             }
         }
+    }
+
+    /// The pause that lets a limit on the rate of connections recover, as between two sessions.
+    fn quiet_time(&self, failing_since: clock::Instant) -> Duration {
+        let backend = self.config.clone().into_builder().and_then(|(_, url)| ha::open(&url));
+        if !backend.is_ok_and(|backend| backend.capabilities().uses_connections) {
+            return Duration::ZERO;
+        }
+        ha::backend::quiet_time(clock::now(), failing_since)
     }
 
     /// Awaits a read, with a timeout.

@@ -105,6 +105,11 @@ pub(super) fn one_holder(url: &StoreUrl, capabilities: &Capabilities, servers: S
             (Some(true), "one holder, also while an API server fails or the state is deleted")
         }
         Scheme::RedisUnix => (Some(true), "one holder, also if the server comes back empty"),
+        Scheme::Redis | Scheme::Rediss if choice(url, "failover").as_deref() == Some("none") => (
+            Some(true),
+            "one holder, also if the server comes back empty, provided that no other server ever takes over \
+             its name",
+        ),
         Scheme::Redis | Scheme::Rediss => (
             Some(true),
             "one holder, also if the server comes back empty or is replaced, provided that the name never \
@@ -146,7 +151,7 @@ fn one_holder_on_postgres(url: &StoreUrl, servers: Servers) -> (Option<bool>, &'
 }
 
 /// The value of an option that the backends read in any letter case.
-fn choice(url: &StoreUrl, option: &str) -> Option<String> {
+pub(super) fn choice(url: &StoreUrl, option: &str) -> Option<String> {
     url.option(option).map(str::to_ascii_lowercase)
 }
 

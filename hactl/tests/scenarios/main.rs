@@ -41,6 +41,7 @@ mod servers;
 mod setup;
 mod short_programs;
 mod site;
+mod surroundings;
 mod templates;
 mod two_releases;
 mod upgrade;
@@ -141,6 +142,7 @@ fn main() -> ExitCode {
         ("servers", servers::SCENARIOS),
         ("setup", setup::SCENARIOS),
         ("short_programs", short_programs::SCENARIOS),
+        ("surroundings", surroundings::SCENARIOS),
         ("templates", templates::SCENARIOS),
         ("work_sets", work_sets::SCENARIOS),
         ("keys", keys::SCENARIOS),

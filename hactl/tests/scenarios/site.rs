@@ -28,6 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(90);
 pub(crate) const FILE: &[Store] = &[Store::File];
 pub(crate) const ETCD: &[Store] = &[Store::Etcd];
 pub(crate) const REDIS: &[Store] = &[Store::Redis];
+pub(crate) const SERVERS: &[Store] = &[Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres];
 pub(crate) const BOTH: &[Store] = &[Store::File, Store::Etcd];
 pub(crate) const BOTH_AND_POSTGRES: &[Store] = &[Store::File, Store::Etcd, Store::Postgres];
 pub(crate) const ALL: &[Store] = &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis];

@@ -1,5 +1,6 @@
 //! `hactl doctor`: checks what `run` needs, and suggests a fix for each failure.
 
+mod outages;
 mod servers;
 mod sessions;
 
@@ -183,6 +184,7 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
     let slowest =
         bench::commits(operator, SAMPLES).await.map(|times| times.into_iter().max().unwrap_or_default());
     findings.push(("ttl", slowest.and_then(|slowest| ttl_fits(capabilities, ttl, slowest))));
+    findings.extend(outages::examine(operator, ttl));
     if let Some(task) = &options.lead {
         findings.push(("name", name_is_free(operator, task).await.map(Passed::Fine)));
     }
