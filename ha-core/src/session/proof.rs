@@ -57,13 +57,27 @@ impl Proof {
         if runtime.now() < self.sent + validity.usable() / 2 {
             return Ok(());
         }
+        let mut next_at = runtime.now();
         loop {
-            self.under_way.push(renewal(shared, &self.session, validity, runtime.now()));
-            let ended = within(runtime, validity.attempt(), self.under_way.next()).await;
-            if let Some((sent, result)) = ended.flatten().flatten() {
-                result?;
-                self.sent = self.sent.max(sent);
-                return Ok(());
+            let now = runtime.now();
+            if now >= next_at || self.under_way.is_empty() {
+                self.under_way.push(renewal(shared, &self.session, validity, now));
+                next_at = now + validity.attempt();
+            }
+            match within(runtime, next_at.saturating_since(now), self.under_way.next())
+                .await
+                .flatten()
+                .flatten()
+            {
+                Some((sent, Ok(_))) => {
+                    self.sent = self.sent.max(sent);
+                    return Ok(());
+                }
+                // A backend may refuse a second renewal while it waits for the first.
+                Some((_, Err(error))) if self.under_way.is_empty() || !error.is_transient() => {
+                    return Err(error);
+                }
+                _ => {}
             }
         }
     }
