@@ -674,7 +674,7 @@ impl State {
             return;
         }
         if let Some(tenure) = record.get(&self.keys.tenure) {
-            self.head_start.note_tenure(tenure);
+            self.head_start.note_tenure(tenure, now);
         }
         let leader = record.get(&self.keys.leader);
         *vacant_since = if leader.is_some() { None } else { vacant_since.or(Some(now)) };

@@ -22,8 +22,8 @@ pub(super) struct HeadStart {
     outage: Option<Outage>,
     /// The end of the latest hold. No node can use its head start before that.
     hold_until: Option<Instant>,
-    /// The latest tenure that was seen. A store that comes back empty has none.
-    tenure: Option<Entry>,
+    /// The latest tenure, and when it was first seen. A store that comes back empty has none.
+    tenure: Option<(Entry, Instant)>,
 }
 
 /// Who has the head start.
@@ -42,23 +42,66 @@ impl HeadStart {
         self.hold_until = self.hold_until.max(until);
     }
 
-    pub(super) fn note_tenure(&mut self, tenure: &Entry) {
-        if self.tenure.as_ref().is_none_or(|known| known.stamp() != tenure.stamp()) {
-            self.tenure = Some(tenure.clone());
+    pub(super) fn note_tenure(&mut self, tenure: &Entry, now: Instant) {
+        if self.tenure.as_ref().is_none_or(|(known, _)| known.value() != tenure.value()) {
+            self.tenure = Some((tenure.clone(), now));
         }
     }
 
     /// Who has a head start in the vacancy that `node` has seen since `vacant_since`.
     pub(super) fn favourite(&self, node: &Name, vacant_since: Instant) -> Option<Favourite> {
         let Outage { began, ended } = self.outage?;
-        let mut until = ended + ended.saturating_since(began).clamp(SHORTEST, LONGEST);
+        let length = ended.saturating_since(began);
+        let mut until = ended + length.clamp(SHORTEST, LONGEST);
         if let Some(hold_until) = self.hold_until.filter(|hold_until| *hold_until > began) {
             until = until.max(hold_until + SHORTEST);
         }
-        if vacant_since >= until {
+        let (tenure, seen_at) = self.tenure.as_ref()?;
+        // A term that has begun while this node was away shows that the store was not. The outage counts
+        // from the last renewal, so at its very beginning this node may still have seen a new term.
+        if vacant_since >= until || *seen_at > began + length / 2 {
             return None;
         }
-        let Predecessor::Vanished { node: former } = predecessor(self.tenure.as_ref()?) else { return None };
+        let Predecessor::Vanished { node: former } = predecessor(tenure) else { return None };
         Some(if former == node.as_str() { Favourite::ThisNode } else { Favourite::Another { until } })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(seconds: u64) -> Instant {
+        Instant::from_start(Duration::from_secs(seconds))
+    }
+
+    /// After an outage from 100 to 120, with a term of `a` that was first seen then.
+    fn after_outage(seen_at: u64, is_released: bool) -> HeadStart {
+        let mut head_start = HeadStart::default();
+        let tenure = format!(r#"{{"node":"a","released":{is_released}}}"#);
+        head_start.note_tenure(&crate::fuzz::entry(tenure), at(seen_at));
+        head_start.note_outage(Outage { began: at(100), ended: at(120) });
+        head_start
+    }
+
+    fn favourite(head_start: &HeadStart, node: &str, vacant_since: u64) -> Option<Favourite> {
+        head_start.favourite(&Name::internal(node.to_owned()), at(vacant_since))
+    }
+
+    #[test]
+    fn only_a_leader_that_has_vanished_in_the_outage_is_favoured() {
+        let vanished = after_outage(50, false);
+        assert_eq!(favourite(&vanished, "a", 120), Some(Favourite::ThisNode));
+        assert_eq!(favourite(&vanished, "b", 120), Some(Favourite::Another { until: at(124) }));
+        assert_eq!(favourite(&vanished, "b", 124), None, "it has vanished later");
+        assert_eq!(favourite(&after_outage(50, true), "b", 120), None, "it has resigned");
+        assert_eq!(favourite(&after_outage(119, false), "b", 120), None, "it was elected meanwhile");
+    }
+
+    #[test]
+    fn the_head_start_outlasts_a_hold() {
+        let mut head_start = after_outage(50, false);
+        head_start.note_hold(Some(at(130)));
+        assert_eq!(favourite(&head_start, "b", 120), Some(Favourite::Another { until: at(131) }));
     }
 }
