@@ -223,7 +223,9 @@ fn doctor_names_each_fault_with_its_remedy(site: &Site) {
     let checks = site.json("--ttl 1m doctor --lead e")["checks"].as_array().unwrap().clone();
     // The etcd of the tests does not compact.
     let is_etcd = checks[0]["finding"].as_str().unwrap().starts_with("etcd");
-    assert_eq!(checks.len(), 7 + usize::from(is_etcd) + usize::from(site.server.is_some()), "{checks:?}");
+    let further =
+        [is_etcd, site.server.is_some(), site.store == Store::Redis].into_iter().filter(|it| *it).count();
+    assert_eq!(checks.len(), 8 + further, "{checks:?}");
     assert_eq!(checks[4]["finding"].as_str().unwrap().contains("never compacted"), is_etcd);
     assert_eq!(site.json("store list hactl-bench")["entries"], json!([]));
     let _a = site.candidate("a", "");

@@ -184,7 +184,6 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
     let slowest =
         bench::commits(operator, SAMPLES).await.map(|times| times.into_iter().max().unwrap_or_default());
     findings.push(("ttl", slowest.and_then(|slowest| ttl_fits(capabilities, ttl, slowest))));
-    findings.extend(outages::examine(operator, ttl));
     if let Some(task) = &options.lead {
         findings.push(("name", name_is_free(operator, task).await.map(Passed::Fine)));
     }
@@ -204,6 +203,7 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
     findings.extend(warnings.into_iter().map(|warning| ("storage", Ok(Passed::Warning(warning)))));
     findings.extend(sessions::examine(operator).await);
     findings.extend(Box::pin(servers::redundancy(operator)).await.map(|it| ("redundancy", Ok(it))));
+    findings.extend(outages::examine(operator, ttl));
 }
 
 /// Reports whether crash detection works on this host. Warns only if it was requested.
