@@ -12,7 +12,8 @@ pub(crate) enum Fitness {
     /// Some of its work runs, or it has none.
     #[default]
     Fit = 0,
-    /// All of its work has just failed. It keeps its share, but is no refuge for the work of others.
+    /// All of its work has just failed, or has just recovered from a fault of all members. It keeps its
+    /// share, but is no refuge for the work of others.
     Doubtful = 1,
     /// All of its work keeps failing. It gets no partition that a fit member can run.
     HeldBack = 2,

@@ -21,6 +21,9 @@ const MARGIN: Duration = Duration::from_secs(5);
 const PROOF_MAX: Duration = Duration::from_secs(60);
 const FIRST_PAUSE: Duration = Duration::from_secs(30);
 const LONGEST_PAUSE: Duration = Duration::from_secs(5 * 60);
+/// After a fault that all members had, the work of the others may need this long to restart and to prove
+/// itself. Until then, the first member that has recovered must not get all of it.
+const OTHERS_RECOVER_IN: Duration = Duration::from_secs(85);
 /// The time between two judgements. So thousands of failures cause one write.
 const REVIEW: Duration = Duration::from_millis(500);
 const REASON_CHARS: usize = 200;
@@ -37,6 +40,8 @@ pub(super) struct Failures {
     trial_at: Option<Instant>,
     /// The last pause since the member was fit.
     pause: Duration,
+    /// It stays doubtful until then, although its work runs.
+    waits_for_others_until: Option<Instant>,
     review_at: Option<Instant>,
 }
 
@@ -93,10 +98,14 @@ impl Failures {
         self.streaks.retain(|_, it| it.started_at.is_none_or(|at| now < at + it.proof));
         let keeps_failing = self.streaks.iter().filter(|(_, streak)| streak.failures >= STREAK);
         let failing = Vec::from_iter(keeps_failing.map(|(partition, _)| *partition));
+        self.waits_for_others_until.take_if(|until| *until <= now);
         if self.streaks.len() < unproven {
-            self.recover();
+            self.recover(record.grants().len(), now);
         } else {
             self.judge(&failing, record.grants().len(), now);
+        }
+        if self.fitness == Fitness::Fit && self.waits_for_others_until.is_some() {
+            self.fitness = Fitness::Doubtful;
         }
 
         if failing.is_empty() && matches!(self.fitness, Fitness::Fit | Fitness::Doubtful) {
@@ -132,7 +141,11 @@ impl Failures {
         }
     }
 
-    fn recover(&mut self) {
+    fn recover(&mut self, granted: usize, now: Instant) {
+        // It has kept its partitions, so no other member was fit for them.
+        if self.fitness == Fitness::HeldBack || (self.fitness == Fitness::OnTrial && granted > 1) {
+            self.waits_for_others_until = Some(now + OTHERS_RECOVER_IN);
+        }
         if !self.pause.is_zero() {
             log::warn!("partitions run on this member again, so it takes its share");
         }
