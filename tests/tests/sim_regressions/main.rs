@@ -87,6 +87,16 @@ fn seeds_of_the_service_that_found_something_pass() {
 }
 
 #[test]
+fn the_first_member_that_recovers_from_a_fault_of_all_takes_no_partitions_from_the_others() {
+    seeds_pass(Subject::Sick, &[484_207_081_979_000_170, 484_207_081_979_000_398]);
+}
+
+#[test]
+fn a_worker_with_failures_that_leaves_delayed_items_to_the_others_starves_none() {
+    seeds_pass(Subject::Work, &[484_207_081_979_001_585]);
+}
+
+#[test]
 fn a_seed_takes_the_same_course_every_time() {
     for subject in Subject::ALL {
         let first = run(*subject, 7, Settings::default());

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
 
-use super::overtaking::Overtaking;
+use super::overtaking::{Overtaking, Waiting};
 use crate::history::Stage;
 use crate::sim::counters::Counter;
 use crate::sim::world::cluster::{Cluster, NAMESPACE, nanos};
@@ -176,8 +176,10 @@ impl Cluster {
             return;
         }
         let known = self.items.known().clone();
-        let ready = known.values().filter(|known| matches!(known.stage, Stage::Ready { .. }));
-        let waiting: BTreeSet<&str> = ready.map(|known| known.list.as_str()).collect();
+        let waiting = BTreeSet::from_iter(known.values().filter_map(|known| match known.stage {
+            Stage::Ready { from } => Some(Waiting { list: &known.list, is_delayed: from > 0 }),
+            _ => None,
+        }));
         let taken = claimed.iter().map(|(list, _)| list.as_str());
         let mut overtaking = self.items.overtaking.lock().unwrap_or_else(PoisonError::into_inner);
         let (by_store, now) = (self.plan.takes(), self.world.now());

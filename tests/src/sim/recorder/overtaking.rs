@@ -2,6 +2,7 @@
 //! items.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use crate::sim::world::cluster::nanos;
 use crate::sim::world::node::{EPOCH, WALL_CLOCKS};
@@ -12,6 +13,16 @@ const WHERE_THE_STORE_CHOOSES: u32 = 1;
 /// How often one session may skip an item when workers select the items to claim. Each worker
 /// prefers its own share of the items for its first few reads.
 const WHERE_WORKERS_CHOOSE: u32 = 24;
+
+/// A worker whose attempts have failed leaves delayed items to the others for so long.
+const HEAD_START: Duration = Duration::from_secs(1);
+
+/// A list of ready items.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Waiting<'a> {
+    pub(crate) list: &'a str,
+    pub(crate) is_delayed: bool,
+}
 
 /// How often each session has skipped each list.
 #[derive(Debug, Default)]
@@ -26,15 +37,17 @@ impl Overtaking {
         by_store: bool,
         now: u64,
         taken: impl Iterator<Item = &'a str>,
-        waiting: impl Iterator<Item = &'a str>,
+        waiting: impl Iterator<Item = Waiting<'a>>,
     ) -> Option<&'a str> {
         let last = taken.filter_map(rank).max()?;
-        let is_due =
-            |time: u64| (time * 1_000_000).saturating_sub(nanos(EPOCH)) + 2 * nanos(WALL_CLOCKS) < now;
-        let is_passed = |list: &&str| rank(list).is_some_and(|rank| rank < last && is_due(rank.1));
+        let is_passed = |waiting: &Waiting<'_>| {
+            let margin = 2 * WALL_CLOCKS + if waiting.is_delayed { HEAD_START } else { Duration::ZERO };
+            let is_due = |time: u64| (time * 1_000_000).saturating_sub(nanos(EPOCH)) + nanos(margin) < now;
+            rank(waiting.list).is_some_and(|rank| rank < last && is_due(rank.1))
+        };
         let allowed = if by_store { WHERE_THE_STORE_CHOOSES } else { WHERE_WORKERS_CHOOSE };
         // A process claims one suspect item at a time, so it may skip lists of suspects.
-        waiting.filter(|list| !list.ends_with("-s")).filter(is_passed).find(|list| {
+        waiting.filter(is_passed).map(|it| it.list).filter(|list| !list.ends_with("-s")).find(|list| {
             let times = self.0.entry((session.to_owned(), (*list).to_owned())).or_default();
             *times += 1;
             *times > allowed
