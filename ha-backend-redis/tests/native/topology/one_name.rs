@@ -126,7 +126,7 @@ async fn a_renewal_does_not_count_while_the_name_leads_nowhere() {
     service.lead_to("127.0.0.1:1".parse().unwrap());
     let error = session.renew().await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Unavailable);
-    assert!(error.to_string().contains("acks=0"), "{error}");
+    assert!(error.to_string().contains("failover=none"), "{error}");
     service.lead_to(redis.server(0).address());
     session.renew().await.unwrap();
 }
@@ -217,10 +217,13 @@ async fn a_login_that_the_same_server_refuses_is_harmless_if_its_log_shows_that(
 async fn an_error_reply_is_no_evidence() {
     let site = Site::start(0);
     let session = running(site.config()).await;
-    for error in ["LOADING", "NOAUTH", "BUSY", "ERR max number of clients reached", "ERR unheard of"] {
+    let unconfirmed = ["LOADING", "NOAUTH", "BUSY", "ERR unheard of"].map(|error| (error, "cannot confirm"));
+    // A full server also refuses the connection that the renewal then tries in place of its own.
+    for (error, words) in unconfirmed.into_iter().chain([("ERR max number of clients reached", "maxclients")])
+    {
         let other = Service::start(site.redis.server(0).address(), move |_| Some(format!("-{error}\r\n")));
         site.name.lead_to(other.address());
-        assert_outage(&session, "cannot confirm").await;
+        assert_outage(&session, words).await;
     }
 }
 
