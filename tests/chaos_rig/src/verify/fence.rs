@@ -2,12 +2,16 @@
 //! write of a frozen node.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::Check;
 use super::outputs::Outputs;
 use crate::clock::Moment;
 use crate::records::{MAINTENANCE, TIMERS, sensor_thing};
 use crate::timeline::Fault;
+
+/// The daemons date a refusal by the wall clock, which can be this far behind the clock of the run.
+const CLOCKS_DIFFER: Duration = Duration::from_millis(100);
 
 /// Checks that no accepted write has a smaller token than an earlier one.
 pub(super) fn check_accepted(outputs: &Outputs) -> Check {
@@ -46,7 +50,10 @@ pub(super) fn check_late_writes(outputs: &Outputs) -> Check {
         problems.push("no node was frozen, so nothing was shown".into());
     }
     for (node, resumed) in resumed {
-        let refused = outputs.refused.iter().filter(|refused| refused.node == node && refused.at >= resumed);
+        let refused = outputs
+            .refused
+            .iter()
+            .filter(|refused| refused.node == node && refused.at + CLOCKS_DIFFER >= resumed);
         let refused = refused.count();
         late += refused;
         if refused == 0 {
