@@ -1,7 +1,7 @@
 //! One name for several servers: what counts as evidence that it still leads to the same one.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use ha_backend_redis::{Acks, RedisBackend, RedisConfig};
 use ha_conformance::servers::redis::{Member, Redis};
@@ -275,22 +275,31 @@ async fn an_old_primary_ends_no_session_that_lives_on_at_the_new_one() {
 
 async fn a_late_request_ends_no_session_that_has_expired_since_the_check() {
     let redis = Arc::new(need(Redis::builder().start()));
-    let direct = || running(super::config(redis.server(0)).trust_first_use());
-    let (dead, moved) = (direct().await, direct().await);
-    let is_armed = Arc::new(AtomicBool::new(false));
-    let (armed, server, late) = (Arc::clone(&is_armed), Arc::downgrade(&redis), Arc::clone(&moved));
-    let name = Service::start(redis.server(0).address(), move |command| {
-        if command == "INFO server" && armed.swap(false, Ordering::SeqCst) {
-            expire(server.upgrade()?.server(0), &late);
-        }
-        None
-    });
-    let (caller, server) = (running(config(&name)).await, redis.server(0));
+    let late = Arc::new(OnceLock::new());
+    let checks = Arc::new(AtomicUsize::new(0));
+    let name = {
+        let server = Arc::downgrade(&redis);
+        let late = Arc::clone(&late);
+        let checks = Arc::clone(&checks);
+        Service::start(redis.server(0).address(), move |command| {
+            let late = late.get()?;
+            if command == "INFO server" && checks.fetch_add(1, Ordering::SeqCst) == 0 {
+                expire(server.upgrade()?.server(0), late);
+            }
+            None
+        })
+    };
+    let server = redis.server(0);
+    let dead = running(config(&name)).await;
+    let moved = running(config(&name)).await;
+    let caller = running(config(&name)).await;
     expire(server, &dead);
-    is_armed.store(true, Ordering::SeqCst);
+    late.get_or_init(|| Arc::clone(&moved));
     // Unlike a read, this call notices a deadline that was edited by hand.
     caller.end(dead.id()).await.unwrap();
-    assert_eq!([&dead, &moved].map(|session| has_session(server, session)), [false, true]);
+    assert!(!has_session(server, &dead));
+    // A task in the background may have ended it by now, but only after a check of its own.
+    assert!(has_session(server, &moved) || checks.load(Ordering::SeqCst) > 1);
     names(&caller).await;
     assert!(!has_session(server, &moved), "the next call ends it");
 }
