@@ -37,6 +37,7 @@ fn a_file_and_the_environment_say_the_same_and_the_environment_wins() {
         ("HA_REQUIRE", "Processes"),
         ("HA_EXCLUSIVE_IDENTITY", "True\r\n"),
         ("HA_CRASH_DETECTION", "true"),
+        ("HA_RENEW_EVERY", "1s"),
     ];
     assert!(variables.iter().map(|(name, _)| *name).eq(Config::variables()), "each is tried here");
     assert!(!config.exclusive_identity && !config.crash_detection);
@@ -48,6 +49,7 @@ fn a_file_and_the_environment_say_the_same_and_the_environment_wins() {
     assert_eq!(config.url.as_ref().unwrap().to_string(), "etcds://***@h3");
     assert_eq!((config.namespace.as_deref(), config.node.as_deref()), (Some("lab"), Some("box-2")));
     assert_eq!(config.ttl, Some(Duration::from_secs(120)));
+    assert_eq!(config.renew_every, Some(Duration::from_secs(1)));
     assert_eq!(config.password.as_ref().map(Secret::expose), Some("trustno2"));
     assert_eq!(config.capabilities, ["timers", "rules"]);
     assert_eq!(
