@@ -11,8 +11,8 @@ use crate::error::Error;
 use crate::runtime::{BoxFuture, Instant, within};
 use crate::spi::{Renewal, Session};
 
-/// A renewal under way. It ends with the time of its sending and its result, or with `None` if no
-/// answer has come in time.
+/// A renewal under way. It ends with the time of its sending and its result, or with `None` if it
+/// was late and has not succeeded.
 pub(super) type Renewing = BoxFuture<'static, Option<(Instant, Result<Renewal, Error>)>>;
 
 /// Returns a renewal that counts from `sent`, which must not be in the future.
@@ -24,16 +24,18 @@ pub(super) fn renewal(
 ) -> Renewing {
     let shared = Arc::clone(shared);
     let session = Arc::clone(session);
-    let given_up = shared.runtime().sleep_until(validity.until(sent));
+    let late = shared.runtime().sleep_until(sent + validity.usable() / 2);
     Box::pin(async move {
+        let mut renewing = session.renew();
         tokio::select! {
             biased;
-            result = session.renew() => Some((sent, result)),
-            () = given_up => {
-                shared.meters().renewal_failed();
-                None
-            }
+            result = &mut renewing => return Some((sent, result)),
+            () = late => shared.meters().renewal_failed(),
         }
+        // The meters have it as a failure, but a success still extends the grants.
+        let left = validity.until(sent).saturating_since(shared.runtime().now());
+        let renewal = within(&**shared.runtime(), left, renewing).await?.ok()?;
+        Some((sent, Ok(renewal)))
     })
 }
 
