@@ -16,10 +16,15 @@ const RETENTION_MAX: Duration = Duration::from_secs(15 * 60);
 const REVISIONS_MAX: u64 = 10_000;
 /// The default quota.
 const QUOTA_MIN: u64 = 2 << 30;
+/// The default limit of a request.
+const REQUEST_MAX: u64 = 3 << 19;
 const COMPACT: &str = "set --auto-compaction-mode=periodic --auto-compaction-retention=5m";
+const HIDDEN: &str = "etcd shows no /metrics on its client port, as with --listen-client-http-urls, so its \
+    compaction is not checked, nor is its quota before release 3.6; monitor both on the servers";
 
 const IF_FILLING: &str = "old revisions count too, so compact more often, or raise `--quota-backend-bytes`";
 const IF_FULL: &str = "etcd has raised its NOSPACE alarm, so first compact, defragment and disarm the alarm";
+const IF_FILE_IS_FULL: &str = "etcd counts the free pages of its file too, so compact and defragment";
 const IF_CORRUPT: &str =
     "etcd has raised its CORRUPT alarm; replace the damaged member, then disarm the alarm";
 
@@ -41,25 +46,43 @@ impl SessionInner {
             Err(failure) => return Err(failure),
         };
         let metrics = read_page(client, member.endpoint(), "/metrics").await;
-        let (bytes, alarms) = match status {
-            Some(status) => (Some(status.bytes), status.errors.join(" ")),
-            None => {
-                let bytes = pages::metric(&metrics, "etcd_mvcc_db_total_size_in_use_in_bytes");
-                (bytes.map(|bytes| bytes as u64), read_page(client, member.endpoint(), "/health").await)
-            }
+        let metric = |name| pages::metric(&metrics, name).map(|bytes| bytes as u64);
+        let Some(status) = status else {
+            let sizes = Sizes {
+                used: metric("etcd_mvcc_db_total_size_in_use_in_bytes"),
+                file: metric("etcd_mvcc_db_total_size_in_bytes"),
+                quota: quota(&metrics),
+            };
+            return Ok(condition_of(sizes, &read_page(client, member.endpoint(), "/health").await));
         };
-        Ok(condition_of(bytes, quota(&metrics), &alarms))
+        let quota = quota(&metrics).or((status.quota > 0).then_some(status.quota));
+        let sizes = Sizes { used: Some(status.bytes), file: Some(status.file_bytes), quota };
+        Ok(condition_of(sizes, &status.errors.join(" ")))
     }
 }
 
+/// What a member has shown of its database, in bytes.
+#[derive(Clone, Copy, Default)]
+struct Sizes {
+    used: Option<u64>,
+    /// It includes the free pages, and shrinks only in a defragmentation.
+    file: Option<u64>,
+    quota: Option<u64>,
+}
+
 /// `alarms` is a text that names the alarms of the cluster.
-fn condition_of(bytes: Option<u64>, quota: Option<u64>, alarms: &str) -> Option<StoreCondition> {
-    let used = bytes.unwrap_or(0);
+fn condition_of(sizes: Sizes, alarms: &str) -> Option<StoreCondition> {
+    let used = sizes.used.unwrap_or(0);
+    let file = sizes.file.unwrap_or(used);
     let by_size = if alarms.contains("NOSPACE") {
         // The alarm refuses all writes, even after a compaction has made room.
-        Some(condition(used, quota.unwrap_or(used).min(used), IF_FULL))
+        let quota = sizes.quota.unwrap_or(file);
+        Some(condition(file.max(quota), quota, IF_FULL))
+    } else if let Some(quota) = sizes.quota.filter(|quota| file + REQUEST_MAX.min(quota / 10) >= *quota) {
+        // A write would reuse free pages, but etcd refuses it by the size of the file.
+        Some(condition(file, quota, IF_FILE_IS_FULL))
     } else {
-        bytes.zip(quota).map(|(bytes, quota)| condition(bytes, quota, IF_FILLING))
+        sizes.used.zip(sizes.quota).map(|(used, quota)| condition(used, quota, IF_FILLING))
     };
     if alarms.contains("CORRUPT") {
         return Some(
@@ -77,7 +100,7 @@ pub(crate) async fn storage_warnings(client: &Client) -> Vec<String> {
             return judge(&metrics, &read_page(client, member.endpoint(), "/debug/vars").await);
         }
     }
-    Vec::new()
+    vec![HIDDEN.to_owned()]
 }
 
 /// Returns an empty page if the member does not answer in time.
@@ -128,14 +151,26 @@ fn condition(bytes: u64, bytes_max: u64, advice: &'static str) -> StoreCondition
 
 #[cfg(test)]
 mod tests {
-    use super::{condition_of, judge};
+    use super::{Sizes, condition_of, judge};
+
+    #[test]
+    fn a_file_at_the_quota_is_full_however_little_of_it_is_used() {
+        let sizes = |file: u64| Sizes { used: Some(28 << 10), file: Some(file << 20), quota: Some(16 << 20) };
+        for alarms in ["NOSPACE", ""] {
+            let full = condition_of(sizes(16), alarms).unwrap();
+            assert_eq!((full.bytes, full.bytes_max), (16 << 20, 16 << 20));
+            assert!(full.advice.contains("defragment"));
+        }
+        assert_eq!(condition_of(sizes(12), "").unwrap().bytes, 28 << 10);
+    }
 
     #[test]
     fn each_alarm_shows_even_if_the_quota_does_not() {
-        assert!(condition_of(Some(7), None, "").is_none());
-        let full = condition_of(None, None, r#"{"health":"false","reason":"ALARM NOSPACE"}"#).unwrap();
+        assert!(condition_of(Sizes { used: Some(7), ..Sizes::default() }, "").is_none());
+        let full = condition_of(Sizes::default(), r#"{"health":"false","reason":"ALARM NOSPACE"}"#).unwrap();
         assert!(full.bytes >= full.bytes_max && full.refusal.is_none());
-        let corrupt = condition_of(Some(7), None, "memberID:1 alarm:CORRUPT").unwrap();
+        let corrupt =
+            condition_of(Sizes { used: Some(7), ..Sizes::default() }, "memberID:1 alarm:CORRUPT").unwrap();
         assert!(corrupt.bytes < corrupt.bytes_max / 2 && corrupt.refusal.is_some());
     }
 

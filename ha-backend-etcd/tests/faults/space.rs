@@ -41,13 +41,18 @@ async fn fill(etcd: &Etcd) {
     panic!("it has no limit");
 }
 
-/// Makes room again, as an operator does.
-async fn clear(etcd: &Etcd) {
+/// Makes room again, as an operator does who first forgets to defragment.
+async fn clear(etcd: &Etcd, node: &Coordinator) {
     let operator = Operator::new(etcd);
     operator.does(&format!("del --prefix {FILLER}"));
     compact(etcd).await;
-    operator.does("defrag");
     assert!(operator.does("alarm list").contains("NOSPACE"), "it never was full");
+    let condition = async || node.inspect().store_condition().await.in_time();
+    assert_eq!(condition().await.found.unwrap().bytes_max, 16_777_216);
+    operator.does("alarm disarm");
+    let problem = condition().await.problems.remove(0);
+    assert!(problem.cause == Cause::Full && problem.message.contains("defragment"), "{problem}");
+    operator.does("defrag");
     operator.does("alarm disarm");
 }
 
@@ -92,7 +97,7 @@ fn full() {
         }
         assert_eq!(many.join_all().await, [false; 32], "there is room for many, and not for one");
 
-        clear(&etcd).await;
+        clear(&etcd, &node).await;
         let next = other.mutex("m").unwrap().acquire_timeout(site::LONG).await.in_time();
         next.release().await.unwrap();
         session.close().await.unwrap();

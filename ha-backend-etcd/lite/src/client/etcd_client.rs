@@ -122,8 +122,14 @@ impl Transport for CrateTransport {
     async fn status(&self, token: Token) -> Result<MemberStatus, Status> {
         let (call, mut client) = self.begin(token).await?;
         let answer = client.status().await.map_err(|error| call.status(error))?.0;
-        let (version, bytes, errors) = (answer.version, unsigned(answer.db_size_in_use), answer.errors);
-        Ok(MemberStatus { header: header(answer.header), version, bytes, errors })
+        Ok(MemberStatus {
+            header: header(answer.header),
+            version: answer.version,
+            bytes: unsigned(answer.db_size_in_use),
+            file_bytes: unsigned(answer.db_size),
+            quota: unsigned(answer.db_size_quota),
+            errors: answer.errors,
+        })
     }
 
     async fn voters(&self, token: Token) -> Result<usize, Status> {

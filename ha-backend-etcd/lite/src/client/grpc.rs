@@ -171,8 +171,14 @@ impl Transport for OwnTransport {
 
     async fn status(&self, token: Token) -> Result<MemberStatus, Status> {
         let answer = call(&self.0, wire::StatusRequest {}, token).await?;
-        let (version, bytes, errors) = (answer.version, unsigned(answer.size_in_use), answer.errors);
-        Ok(MemberStatus { header: header(answer.header), version, bytes, errors })
+        Ok(MemberStatus {
+            header: header(answer.header),
+            version: answer.version,
+            bytes: unsigned(answer.size_in_use),
+            file_bytes: unsigned(answer.size),
+            quota: unsigned(answer.quota),
+            errors: answer.errors,
+        })
     }
 
     async fn voters(&self, token: Token) -> Result<usize, Status> {

@@ -374,10 +374,14 @@ pub struct StatusResponse {
     pub header: Option<Header>,
     #[prost(string, tag = "2")]
     pub version: String,
+    #[prost(int64, tag = "3")]
+    pub size: i64,
     #[prost(string, repeated, tag = "8")]
     pub errors: Vec<String>,
     #[prost(int64, tag = "9")]
     pub size_in_use: i64,
+    #[prost(int64, tag = "12")]
+    pub quota: i64,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]

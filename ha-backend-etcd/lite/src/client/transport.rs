@@ -75,6 +75,10 @@ pub(crate) struct MemberStatus {
     pub(crate) version: String,
     /// The size of its database, without the free pages.
     pub(crate) bytes: u64,
+    /// The size of its file, which etcd compares with the quota.
+    pub(crate) file_bytes: u64,
+    /// Releases before 3.6 report 0.
+    pub(crate) quota: u64,
     /// The alarms of the cluster, and its own errors.
     pub(crate) errors: Vec<String>,
 }
