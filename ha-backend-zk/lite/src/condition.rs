@@ -23,9 +23,10 @@ impl SessionInner {
             let Some(limit) = limit? else { continue };
             let used = number(format!("{path}/zookeeper_stats"), "bytes=").await?;
             return Ok(used.map(|used| {
-                let advice = "or raise the quota with `setquota -B`";
-                // A quota counts the whole path of a node, and an entry has a companion.
-                StoreCondition::new(used, limit).with_advice(advice).with_entry_overhead(160)
+                let advice =
+                    "or raise the quota with `setquota -B`; it holds only with zookeeper.enforceQuota=true";
+                // A quota counts the data of a node and no path, so the overhead is the header of the value.
+                StoreCondition::new(used, limit).with_advice(advice).with_entry_overhead(24)
             }));
         }
         Ok(None)
