@@ -6,11 +6,12 @@
 use std::fmt;
 use std::time::Duration;
 
+use ha_core::backend::Resolver;
 use ha_core::{Error, ErrorKind};
 use http::header::{AUTHORIZATION, RETRY_AFTER, USER_AGENT};
 use http::{HeaderValue, Request, Response, StatusCode, Uri};
 use hyper_util::client::legacy::connect::proxy::Tunnel;
-use hyper_util::client::legacy::connect::{Connect, HttpConnector};
+use hyper_util::client::legacy::connect::{Connect, HttpConnector, dns};
 use hyper_util::client::proxy::matcher::Matcher;
 use hyper_util::rt::TokioExecutor;
 use kube::client::{Body, ConfigExt};
@@ -21,6 +22,7 @@ use crate::error;
 use crate::login::{Login, blocking};
 
 const AGENT: &str = concat!("ha-toolkit/", env!("CARGO_PKG_VERSION"));
+const LOOK_UP_MAX: Duration = Duration::from_secs(30);
 
 /// Builds the client for `config`, and logs in.
 pub(crate) async fn build(mut config: Config) -> Result<Client, Error> {
@@ -79,7 +81,12 @@ impl std::error::Error for Overloaded {}
 fn connect(config: &Config) -> Result<Client, Error> {
     // `kube` takes the default provider. A process that has one keeps it.
     drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
-    let mut direct = HttpConnector::new();
+    let resolver = Resolver::default();
+    let mut direct = HttpConnector::new_with_resolver(service_fn(move |name: dns::Name| {
+        let resolver = resolver.clone();
+        // The connector sets the port. The timeout of the request ends the wait.
+        Box::pin(async move { resolver.resolve(name.as_str(), 0, LOOK_UP_MAX).await.map(Vec::into_iter) })
+    }));
     direct.enforce_http(false);
     let Some(proxy) = &config.proxy_url else {
         return assemble(config, config.rustls_https_connector_with_connector(direct));

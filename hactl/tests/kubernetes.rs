@@ -13,7 +13,7 @@ use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
-use ha_conformance::servers::{Folder, Test, need, run_trials, testbed, trials};
+use ha_conformance::servers::{Folder, Proxy, Test, need, run_trials, testbed, trials};
 
 const ROLE: &str = include_str!("../../examples/kubernetes/role.yaml");
 
@@ -25,6 +25,7 @@ fn main() -> ExitCode {
         partitions_fail_over_beside_short_programs_that_use_up_the_budget,
         a_dependency_is_not_met_by_a_dead_member,
         a_missing_store_and_a_wrong_address_are_reported_briefly,
+        a_leader_stays_while_look_ups_are_slow_or_fail,
         every_recipe_travels_through_all_six_stores_and_back,
     );
     run_trials(1, trials(&[], &[tests]))
@@ -68,6 +69,39 @@ fn doctor_names_the_missing_rule_and_then_a_command_leads() {
     assert!(is_fine && !said.contains("warning"), "{said}");
     let (is_fine, said) = hactl(&kubeconfig, "status");
     assert!(is_fine && said.contains("task") && said.contains("a dead node stays listed"), "{said}");
+}
+
+/// The same surroundings as in `scenarios/surroundings.rs`.
+fn a_leader_stays_while_look_ups_are_slow_or_fail() {
+    let cluster = need(Kubernetes::start());
+    let folder = Folder::new("look-ups");
+    let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
+    write("name_server.c", include_str!("scenarios/name_server.c"));
+    let compile = ["-shared", "-fPIC", "-o", "name_server.so", "name_server.c", "-ldl"];
+    assert!(Command::new("cc").args(compile).current_dir(folder.path()).status().unwrap().success());
+    let config = std::fs::read_to_string(cluster.administrator()).unwrap();
+    let server = config.split_once("https://").unwrap().1.split_once('\'').unwrap().0;
+    let proxy = Proxy::start(server.parse().unwrap());
+    let (host, _) = server.split_once(':').unwrap();
+    let named = format!("store.test:{}', tls-server-name: '{host}", proxy.address().port());
+    write("kubeconfig", &config.replace(server, &named));
+    write("dns", &format!("{} 0", proxy.address().ip()));
+
+    let mut leader = command(&folder.path().join("kubeconfig"), "run --lead e --exit-on-loss -- /bin/sh -c");
+    leader.arg("echo; exec /bin/sleep 120").env_remove("HTTPS_PROXY").current_dir(folder.path());
+    leader.env("LD_PRELOAD", folder.path().join("name_server.so")).stdout(Stdio::piped());
+    let mut leader = leader.spawn().unwrap();
+    leader.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+    for answer in [format!("{} 5000", proxy.address().ip()), "- 0".to_owned()] {
+        write("dns", &answer);
+        proxy.reset();
+        std::thread::sleep(Duration::from_secs(8));
+    }
+    let has_ended = leader.try_wait().unwrap().is_some();
+    leader.kill().and_then(|()| leader.wait()).unwrap();
+    if has_ended {
+        ha_conformance::timed_out("the term has ended");
+    }
 }
 
 /// Each command would give up after 3 s, long before the ttl.
