@@ -38,7 +38,8 @@ fn spawn_sick(node: &Coordinator) -> (Arc<Patient>, Runner) {
     let patient = Arc::<Patient>::default();
     let handle = async |patient: Arc<Patient>, _| {
         patient.attempts.fetch_add(1, Ordering::Relaxed);
-        tokio::time::sleep(Duration::from_millis(10)).await;
+        // Where watches poll, the workers need two polls to agree that this one is held back.
+        tokio::time::sleep(Duration::from_millis(100)).await;
         if patient.is_cured.load(Ordering::Relaxed) {
             Ok(())
         } else {
