@@ -450,6 +450,36 @@ defects! {
     PartitionsWaitForBudget,
     /// The first writes of new sessions keep all other commits waiting.
     NewcomersStarveOthers,
+
+    // An election on two stores.
+    /// A term ends with the first half that is lost.
+    TermNeedsBothHalves,
+    /// A term continues when a half is regained after both were lost.
+    TermSurvivesGap,
+    /// A standby begins a term with the first half alone.
+    TermBeginsWithOneHalf,
+    /// A leader does not take a lost half again.
+    HalfNotRegained,
+    /// The halves are released when an operator asks, while the work still runs.
+    HalfReleasedBeforeWorkEnds,
+    /// A standby takes the first half whoever holds the second, and keeps it.
+    StandbyKeepsHalf,
+    /// A term begins once the first store has its token.
+    TokenInOneStore,
+    /// The token of a term ignores those that the stores have recorded.
+    TokenOfHalves,
+    /// A new term leaves the fence of its predecessor.
+    OldFenceKept,
+    /// A leader does not restore a lost marker.
+    MarkerNotRestored,
+    /// A process campaigns although its second store is not the partner of the first.
+    AnyStoreIsPartner,
+    /// A leader gives way to a higher priority while a store is away.
+    PreemptedInOutage,
+    /// No stall says that a store is away.
+    NoFailoverUnreported,
+    /// An observer shows the holder of a half as the leader.
+    HalfShownAsLeader,
 }
 
 #[cfg(feature = "zoo")]

@@ -13,6 +13,10 @@ use crate::spi::{Guard, Revision, Stamp, Txn};
 
 /// The start of a fence's text. The digit is the version of the format.
 const PREFIX: &str = "fence1-";
+/// The kinds of conditions in that text.
+const HELD: u64 = 0;
+const UNCHANGED: u64 = 1;
+const TERM: u64 = 2;
 
 /// Lets another process write on condition that a grant is still held.
 ///
@@ -40,12 +44,32 @@ const PREFIX: &str = "fence1-";
 /// # }
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fence(pub(crate) Vec<Guard>);
+pub struct Fence(pub(crate) Vec<Condition>);
+
+/// One precondition of a fence.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Condition {
+    Guard(Guard),
+    /// An entry exists at this key, which names one term. Its leader creates it again if the store loses it.
+    ///
+    /// Earlier releases and PostgreSQL's `check_fence` take the text for [`Guard::Unchanged`], which is
+    /// stricter.
+    Term(Stamp),
+}
+
+impl Condition {
+    fn to_guard(&self) -> Guard {
+        match self {
+            Self::Guard(guard) => guard.clone(),
+            Self::Term(stamp) => Guard::Present(stamp.key().clone()),
+        }
+    }
+}
 
 impl Fence {
     /// Adds the guards that [`Grant::fence`](crate::Grant::fence) adds.
     pub fn guard(&self, txn: Txn) -> Txn {
-        self.0.iter().cloned().fold(txn, Txn::guard)
+        self.0.iter().map(Condition::to_guard).fold(txn, Txn::guard)
     }
 
     /// Combines two fences into one that holds only while both hold.
@@ -61,11 +85,16 @@ impl fmt::Display for Fence {
         let mut out = Writer::default();
         // The count comes first, so that a truncated text cannot pass for a weaker fence.
         out.number(self.0.len() as u64);
-        for guard in &self.0 {
-            // Grants have no other guards.
-            let (Guard::Held(stamp) | Guard::Unchanged(stamp)) = guard else { continue };
+        for condition in &self.0 {
+            let (kind, stamp) = match condition {
+                Condition::Guard(Guard::Held(stamp)) => (HELD, stamp),
+                Condition::Guard(Guard::Unchanged(stamp)) => (UNCHANGED, stamp),
+                Condition::Term(stamp) => (TERM, stamp),
+                // Grants have no other guards.
+                Condition::Guard(Guard::Absent(_) | Guard::Present(_)) => continue,
+            };
             let segments = stamp.key().collection().segments();
-            out.number(matches!(guard, Guard::Unchanged(_)).into());
+            out.number(kind);
             out.number(segments.len() as u64);
             segments.iter().chain([stamp.key().name()]).for_each(|name| out.bytes(name.as_str().as_bytes()));
             out.number(stamp.created().as_u64());
@@ -94,13 +123,13 @@ fn read(text: &str) -> Option<Fence> {
     let byte = |at: usize| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
     let bytes: Vec<u8> = (0..digits.len()).step_by(2).map(byte).collect::<Option<_>>()?;
     let mut from = Reader::new(&bytes);
-    let guards: Vec<Guard> =
+    let guards: Vec<Condition> =
         (0..from.number()?).map(|_| read_precondition(&mut from)).collect::<Option<_>>()?;
     (from.is_empty() && !guards.is_empty()).then_some(Fence(guards))
 }
 
-fn read_precondition(from: &mut Reader<'_>) -> Option<Guard> {
-    let is_of_state = from.number()? != 0;
+fn read_precondition(from: &mut Reader<'_>) -> Option<Condition> {
+    let kind = from.number()?;
     let count = from.number()?;
     let mut text = || std::str::from_utf8(from.bytes()?).ok();
     let segments: Vec<&str> = (0..count).map(|_| text()).collect::<Option<_>>()?;
@@ -108,7 +137,11 @@ fn read_precondition(from: &mut Reader<'_>) -> Option<Guard> {
     let created = Revision::new(from.number()?);
     let modified = Revision::new(from.number()?);
     let stamp = Stamp::new(key, created, modified, Bytes::copy_from_slice(from.bytes()?));
-    Some(if is_of_state { Guard::Unchanged(stamp) } else { Guard::Held(stamp) })
+    Some(match kind {
+        HELD => Condition::Guard(Guard::Held(stamp)),
+        TERM => Condition::Term(stamp),
+        _ => Condition::Guard(Guard::Unchanged(stamp)),
+    })
 }
 
 #[cfg(test)]
@@ -118,7 +151,8 @@ mod tests {
     fn fence() -> Fence {
         let key = Collection::parse(&["lock", "a/ü\n"]).unwrap().key(Name::internal("s-1"));
         let stamp = Stamp::new(key, Revision::new(7), Revision::new(u64::MAX), Bytes::from_static(b"\0\xff"));
-        Fence(vec![Guard::Unchanged(stamp.clone()), Guard::Held(stamp)])
+        let guards = [Guard::Unchanged(stamp.clone()), Guard::Held(stamp.clone())];
+        Fence(guards.map(Condition::Guard).into_iter().chain([Condition::Term(stamp)]).collect())
     }
 
     #[test]

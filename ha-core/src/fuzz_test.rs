@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
+use crate::fence::Condition;
 use crate::spi::{Collection, Guard, Name, Revision, Stamp};
 use crate::{Error, ErrorKind, Fence, Secret, StoreUrl, fuzz, setting};
 
@@ -76,7 +77,10 @@ fn a_fence_is_read_back_and_a_mutated_one_is_refused_or_guards_something() {
         let key = Collection::parse(&["lock", &random.text()]).unwrap().key(Name::internal(random.text()));
         let (created, modified) = (Revision::new(random.number()), Revision::new(random.number()));
         let stamp = Stamp::new(key, created, modified, random.bytes().into());
-        if random.flag() { Guard::Held(stamp) } else { Guard::Unchanged(stamp) }
+        if random.flag() {
+            return Condition::Term(stamp);
+        }
+        Condition::Guard(if random.flag() { Guard::Held(stamp) } else { Guard::Unchanged(stamp) })
     };
     fuzz::run(|random| {
         let fence = Fence(vec![guard(random)]).and(Fence(random.list(3, guard)));

@@ -70,7 +70,8 @@ pub struct HealthReport {
     /// The backend, as its URL scheme.
     pub backend: &'static str,
     /// `healthy`, `suspect` (a renewal is late, grants are still valid), `recovering` (the store
-    /// may have lost commits and holds back new grants), `lost` (there is no session now), or
+    /// may have lost commits and holds back new grants), `lost` (there is no session now),
+    /// `second-store` (nor is there, but the node leads an election through its second store), or
     /// `closing`.
     pub state: &'static str,
     /// How much longer grants are valid without a renewal, in milliseconds, while `suspect`.
@@ -83,7 +84,8 @@ pub struct HealthReport {
 /// Whether `node` can do its part: for a load balancer or a readiness probe.
 ///
 /// The status is 200 while the node has a session, also a suspect one and while the store recovers,
-/// because its grants are still valid. It is 503 without a session, and during a shutdown.
+/// because its grants are still valid. It is 503 without a session, and during a shutdown. The leader of
+/// an [election on two stores](Coordinator::election_on_two_stores) needs no session on this one.
 ///
 /// # Not promised
 /// It is no liveness probe. A node gets a new session by itself once the store is back. Restarting
@@ -96,6 +98,7 @@ pub fn health(node: &Coordinator) -> Answer<HealthReport> {
         Some(Standing::Suspect { remaining }) => (200, "suspect", Some(remaining)),
         Some(Standing::Healthy) if health.recovering => (200, "recovering", None),
         Some(Standing::Healthy) => (200, "healthy", None),
+        Some(Standing::Lost(_)) | None if node.shared().leads() => (200, "second-store", None),
         Some(Standing::Lost(_)) | None => (503, "lost", None),
     };
     let body = HealthReport {

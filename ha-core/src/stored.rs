@@ -124,7 +124,7 @@ impl Rule {
         self.names.is_empty() || self.names.contains(&name.as_str())
     }
 
-    /// Whether the entries are converted and stored together. There are at most three.
+    /// Whether the entries are converted and stored together. There are at most five.
     pub(crate) fn is_whole(&self) -> bool {
         matches!(self.content, Content::Election | Content::Rate)
     }

@@ -128,6 +128,36 @@ impl Coordinator {
         Ok(Election::new(self.shared(), Name::parse_user("election", name)?))
     }
 
+    /// Returns an election whose leader outlasts an outage of either this store or that of `second`.
+    ///
+    /// A term begins only while a node holds the election in both stores, and lasts while it holds either.
+    /// So a failover needs both. All nodes must name the same two stores, in any order. Events, metrics
+    /// and stalls appear on this coordinator. A shutdown of either ends the term, so shut down both.
+    /// The manual has the details (`docs/guides/two-stores.md`).
+    ///
+    /// ```
+    /// # use ha_core as ha;
+    /// # use std::sync::Arc;
+    /// # use ha::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha::Error> {
+    /// # let (etcd, postgres) = (Arc::new(MemoryBackend::new()), Arc::new(MemoryBackend::new()));
+    /// let node = Coordinator::builder(etcd).connect().await?;
+    /// let second = Coordinator::builder(postgres).node(node.node()).connect().await?;
+    ///
+    /// let leadership = node.election_on_two_stores("database", &second)?.campaign().await?;
+    /// println!("leads with token {}", leadership.token());
+    /// leadership.resign().await
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// `InvalidInput` for an invalid name, if `second` is this coordinator, or if it has another node name.
+    /// A campaign fails with `Incompatible` if a store is paired with a third one.
+    pub fn election_on_two_stores(&self, name: &str, second: &Self) -> Result<Election, Error> {
+        Election::on_two_stores([self.shared(), second.shared()], Name::parse_user("election", name)?)
+    }
+
     /// Returns the group with this name.
     ///
     /// # Errors

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use tokio_util::sync::CancellationToken;
 
 use super::leadership::Leadership;
+use super::office::Office;
 use super::record::{Keys, Predecessor, WithheldRecord, encode};
 use super::state::{Delivery, Elected, Request, State, Vacancy};
 use crate::defects::{Bug, planted};
@@ -17,6 +18,9 @@ use crate::session::{Grant, Lifetime, LossReason, Missed, Monitor, Shared};
 use crate::spi::Txn;
 use crate::sync::lock;
 use crate::visible::Visible;
+
+/// The office of a half of a term on two stores. It has no events and no metrics, because it is no term.
+pub(super) const HALF: &str = "half";
 
 /// The callers of one election.
 pub(super) struct ElectionCallers {
@@ -32,6 +36,8 @@ pub(super) struct ElectionCallers {
     /// Fires when the engine is dropped, and ends that monitor.
     gone: CancellationToken,
     withheld: Option<Key>,
+    /// The successor that an operator has named last. A half passes it on to the other one.
+    pub(super) successor: Mutex<Option<Successor>>,
 }
 
 /// A leadership whose grant has not ended.
@@ -51,6 +57,7 @@ impl ElectionCallers {
             heartbeats: Arc::default(),
             gone: CancellationToken::new(),
             withheld: keys.withheld.clone(),
+            successor: Mutex::default(),
         }
     }
 
@@ -66,7 +73,23 @@ impl ElectionCallers {
         if let Some(shelter) = shelter {
             shelter.end(reason);
         }
-        shared.ended(self.office, &grant);
+        if self.office != HALF {
+            shared.ended(self.office, &grant);
+        }
+    }
+
+    /// Why a missed heartbeat keeps this node from campaigning, if it does.
+    pub(super) fn withholds(&self) -> Option<String> {
+        let Missed { limit, is_of_term, is_work_hung } = self.heartbeats.missed()?;
+        if !is_work_hung && self.campaigns.is_empty() {
+            return None;
+        }
+        let advice = if is_of_term {
+            "the work of its last term has not ended"
+        } else {
+            "feed it also while the node waits, or attach it with `term_heartbeat`"
+        };
+        Some(format!("a heartbeat was not fed for {limit:?}, so this node does not campaign; {advice}"))
     }
 
     /// The grant of the latest leadership that has not been ended. It may have run out.
@@ -101,16 +124,7 @@ impl Driver for State {
     }
 
     fn withholds(callers: &ElectionCallers) -> Option<String> {
-        let Missed { limit, is_of_term, is_work_hung } = callers.heartbeats.missed()?;
-        if !is_work_hung && callers.campaigns.is_empty() {
-            return None;
-        }
-        let advice = if is_of_term {
-            "the work of its last term has not ended"
-        } else {
-            "feed it also while the node waits, or attach it with `term_heartbeat`"
-        };
-        Some(format!("a heartbeat was not fed for {limit:?}, so this node does not campaign; {advice}"))
+        callers.withholds()
     }
 
     fn withholding_mark(engine: &Engine<Self>) -> Option<Txn> {
@@ -127,35 +141,43 @@ impl Driver for State {
     }
 
     fn give_up(engine: &Arc<Engine<Self>>, leadership: u64, successor: Option<Successor>) {
+        lock(&engine.callers.successor).clone_from(&successor);
         engine.request(Request::StepDown { leadership, successor });
     }
 }
 
 /// Reports the heartbeats of the election to its machine from now on.
-pub(super) fn monitor_heartbeats(engine: &Arc<Engine<State>>) {
-    let weak = Arc::downgrade(engine);
-    engine.callers.heartbeats.start(engine.shared().runtime(), &engine.callers.gone, move |healthy| {
-        weak.upgrade().map(|engine| engine.request(Request::Health(healthy))).is_some()
+pub(super) fn monitor_heartbeats(office: &Office) {
+    let callers = office.callers();
+    let request = office.weak_requests();
+    callers.heartbeats.start(office.shared().runtime(), &callers.gone, move |is_healthy| {
+        request(Request::Health(is_healthy))
     });
 }
 
-/// Hands a leadership to its caller, or back to the machine if the session has run out.
+/// Makes the grant of a leadership, or gives that back to the machine if the session has run out.
 fn deliver_grant(engine: &Arc<Engine<State>>, elected: Elected, life: Option<&Arc<Lifetime>>) {
-    let Elected { caller, candidacy, leadership, stamp, vacancy: Vacancy { predecessor, since, .. } } =
-        elected;
     let life = match life {
         Some(life) if life.is_valid() => life,
         Some(life) if planted(Bug::ExpiredGrantHandedOut) => life,
-        _ => return engine.request(Request::Undelivered { leadership, caller, candidacy }),
+        _ => return engine.request(elected.undelivered()),
     };
-    let callers = &engine.callers;
-    let shared = engine.shared();
-    let name = engine.name();
-    let grant = Grant::new(callers.office, name.clone(), stamp, Arc::clone(life));
-    let grant = if candidacy.drains_at_shutdown { grant.lasting().let_finish() } else { grant };
-    let node = Visible(&shared.identity().node);
-    log::info!(election = %Visible(name), %node, term = %grant.token(), ?predecessor, "elected");
-    shared.granted(callers.office, &grant);
+    let stamp = elected.stamp.clone();
+    let grant = Grant::new(engine.callers.office, engine.name().clone(), stamp, Arc::clone(life));
+    let grant = if elected.candidacy.drains_at_shutdown { grant.lasting().let_finish() } else { grant };
+    begin_term(&Office::OneStore(Arc::clone(engine)), elected, grant);
+}
+
+/// Reports a new term, and hands its leadership to the caller.
+pub(super) fn begin_term(office: &Office, elected: Elected, grant: Grant) {
+    let Elected { caller, candidacy, leadership, vacancy: Vacancy { predecessor, since, .. }, .. } = elected;
+    let callers = office.callers();
+    let shared = office.shared();
+    if callers.office != HALF {
+        let node = Visible(&shared.identity().node);
+        log::info!(election = %Visible(office.name()), %node, term = %grant.token(), ?predecessor, "elected");
+        shared.granted(callers.office, &grant);
+    }
     if let Some(since) = since
         && predecessor != Predecessor::First
     {
@@ -163,9 +185,9 @@ fn deliver_grant(engine: &Arc<Engine<State>>, elected: Elected, life: Option<&Ar
     }
     // The term begins here, because a service that hangs may never take its grant.
     if !candidacy.heartbeats.is_empty() {
-        monitor_heartbeats(engine);
+        monitor_heartbeats(office);
     }
     callers.heartbeats.begin_term(&grant, candidacy.heartbeats, shared.runtime().now());
     lock(&callers.held).insert(leadership, Held { grant: grant.clone(), shelter: None });
-    callers.campaigns.answer(caller, Ok(Leadership::new(Arc::clone(engine), leadership, grant, predecessor)));
+    callers.campaigns.answer(caller, Ok(Leadership::new(office.clone(), leadership, grant, predecessor)));
 }

@@ -51,7 +51,7 @@ pub(super) struct Term {
     /// Its token is a revision of this store, without the token base.
     #[serde(flatten)]
     pub(super) info: TermInfo,
-    /// The whole token of a term on the store that the namespace was moved from.
+    /// The whole token of a term on two stores, or on the store that the namespace was moved from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) moved_token: Option<Token>,
 }
@@ -81,12 +81,14 @@ impl TermInfo {
     }
 }
 
-/// Returns the history with a term of `node` that begins at `since`.
+/// Returns the history with a term of `node` that begins at `since`. Only a term on two stores needs a
+/// `token`, because its own is no revision of this one.
 pub(super) fn with_new_term(
     history: Option<&Entry>,
     tenure: Option<&Entry>,
     node: &str,
     since: Timestamp,
+    token: Option<Token>,
 ) -> Bytes {
     let new = TermInfo {
         node: node.to_owned(),
@@ -99,7 +101,7 @@ pub(super) fn with_new_term(
     };
     let (latest, older) = split(history, tenure);
     let mut lines = Vec::with_capacity(BYTES_MAX);
-    push_line(&mut lines, &Term::from(new));
+    push_line(&mut lines, &Term { info: new, moved_token: token });
     for term in &latest {
         push_line(&mut lines, term);
     }
@@ -200,7 +202,7 @@ fn complete(mut begun: Term, of_tenure: Option<TermInfo>) -> Vec<Term> {
         }
         terms.push(Term::from(last));
     }
-    if begun.moved_token.is_none() {
+    if begun.moved_token.is_none() || begun.info.end == TermEnd::Ongoing {
         begun.info.end = TermEnd::Unknown;
     }
     terms.push(begun);
@@ -213,7 +215,7 @@ mod tests {
     use crate::fuzz::entry;
 
     fn begin(history: Option<&Entry>, tenure: Option<&Entry>, node: &str, since: u64) -> (Entry, Entry) {
-        let history = entry(with_new_term(history, tenure, node, Timestamp::from_millis(since)));
+        let history = entry(with_new_term(history, tenure, node, Timestamp::from_millis(since), None));
         (history, entry(encode(&serde_json::json!({ "node": node, "released": false, "since": since }))))
     }
 

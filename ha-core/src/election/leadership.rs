@@ -2,15 +2,15 @@
 
 use std::fmt;
 use std::ops::Deref;
-use std::sync::Arc;
 
+use super::office::Office;
 use super::record::{Ending, Predecessor, TermEnd};
-use super::state::{Request, State, TRANSFER};
-use crate::engine::Engine;
+use super::state::{Request, TRANSFER};
 use crate::engine::holding::Held;
 use crate::error::Error;
 use crate::failure::Failure;
 use crate::names::Name;
+use crate::session::commands::Successor;
 use crate::session::{Grant, LossReason, closed};
 
 /// The leadership of an election, while this node holds it. Derefs to [`Grant`]: watch
@@ -20,7 +20,7 @@ use crate::session::{Grant, LossReason, closed};
 /// [`Election::run`](super::Election::run), which does that.
 #[must_use = "dropping leadership resigns it"]
 pub struct Leadership {
-    engine: Arc<Engine<State>>,
+    office: Office,
     id: u64,
     grant: Grant,
     predecessor: Predecessor,
@@ -28,8 +28,8 @@ pub struct Leadership {
 }
 
 impl Leadership {
-    pub(super) fn new(engine: Arc<Engine<State>>, id: u64, grant: Grant, predecessor: Predecessor) -> Self {
-        Self { engine, id, grant, predecessor, resigned: false }
+    pub(super) fn new(office: Office, id: u64, grant: Grant, predecessor: Predecessor) -> Self {
+        Self { office, id, grant, predecessor, resigned: false }
     }
 
     /// A clone of the grant, for spawned tasks.
@@ -84,10 +84,10 @@ impl Leadership {
     }
 
     async fn resign_as(mut self, ending: Option<Ending>) -> Result<(), Error> {
-        if self.engine.shared().is_forked() {
+        if self.office.shared().is_forked() {
             return Ok(());
         }
-        let (caller, done) = self.engine.callers.changes.register();
+        let (caller, done) = self.office.callers().changes.register();
         self.begin_resigning(Some(caller), ending);
         // If the answer never comes, the session has ended, and the leadership with it.
         drop(done.await);
@@ -103,6 +103,7 @@ impl Leadership {
     /// # Errors
     /// * `InvalidInput` if `node` is not a candidate.
     /// * The errors of listing the candidates.
+    /// * `Unavailable` if the election has two stores, and one of them is away.
     /// * `SessionLost` if leadership was lost meanwhile.
     ///
     /// With the effect [`Unknown`](crate::Effect::Unknown), leadership may have been handed over
@@ -116,9 +117,9 @@ impl Leadership {
             Ok(target) => target,
             Err(error) => return Err(failed(error, Some(self))),
         };
-        self.engine.shared().refuse_fork(TRANSFER, self.name()).map_err(|error| failed(error, None))?;
-        let (caller, mut done) = self.engine.callers.changes.register();
-        self.engine.request(Request::Transfer { target, caller });
+        self.office.shared().refuse_fork(TRANSFER, self.name()).map_err(|error| failed(error, None))?;
+        let (caller, mut done) = self.office.callers().changes.register();
+        self.office.request(Request::Transfer { target, caller });
         let early = tokio::select! {
             biased;
             answer = &mut done => Some(answer),
@@ -137,27 +138,32 @@ impl Leadership {
         result.map_err(|error| failed(error, leadership.filter(|leadership| leadership.is_valid())))
     }
 
+    /// Makes the resignation name `successor`.
+    pub(super) fn name_successor(&self, successor: Successor) {
+        self.office.request(Request::StepDown { leadership: self.id, successor: Some(successor) });
+    }
+
     /// Returns a second grant of this leadership, for work that a drain and a shutdown wait for.
     /// Returns `None` if the leadership is over, or the node is already drained.
     pub(crate) fn shelter(&self) -> Option<Grant> {
         let grant = self.grant.lasting().let_finish();
-        let is_wanted = self.grant.is_valid() && !self.engine.shared().commands().is_drained;
-        (is_wanted && self.engine.callers.set_shelter(self.id, Some(grant.clone()))).then_some(grant)
+        let is_wanted = self.grant.is_valid() && !self.office.shared().commands().is_drained;
+        (is_wanted && self.office.callers().set_shelter(self.id, Some(grant.clone()))).then_some(grant)
     }
 
     /// Removes the shelter. A drain then ends this leadership, also one that began meanwhile.
     pub(crate) fn expose(&self) {
-        if !self.engine.shared().is_forked() && self.engine.callers.set_shelter(self.id, None) {
-            self.engine.request(Request::Exposed);
+        if !self.office.shared().is_forked() && self.office.callers().set_shelter(self.id, None) {
+            self.office.request(Request::Exposed);
         }
     }
 
     fn begin_resigning(&mut self, caller: Option<u64>, ending: Option<Ending>) {
         let ending = ending.or_else(|| self.grant.loss().map(Ending::after)).unwrap_or(Ending::PLAIN);
         self.resigned = true;
-        self.engine.callers.end(self.engine.shared(), self.id, LossReason::Released);
-        self.engine.callers.heartbeats.end_term(&self.grant);
-        self.engine.request(Request::Resign { leadership: self.id, caller, ending });
+        self.office.callers().end(self.office.shared(), self.id, LossReason::Released);
+        self.office.callers().heartbeats.end_term(&self.grant);
+        self.office.request(Request::Resign { leadership: self.id, caller, ending });
     }
 }
 
@@ -177,7 +183,7 @@ impl Held for Leadership {
 
 impl Drop for Leadership {
     fn drop(&mut self) {
-        if !self.resigned && !self.engine.shared().is_forked() {
+        if !self.resigned && !self.office.shared().is_forked() {
             let panicked =
                 std::thread::panicking().then(|| Ending::new(TermEnd::Failed, "its work panicked"));
             self.begin_resigning(None, panicked);

@@ -1,11 +1,9 @@
 //! Answers "does this node lead?" from memory.
 
 use std::fmt;
-use std::sync::Arc;
 
-use super::state::State;
+use super::office::Office;
 use crate::defects::{Bug, planted};
-use crate::engine::Engine;
 use crate::session::Grant;
 use crate::token::Token;
 
@@ -18,8 +16,7 @@ use crate::token::Token;
 ///
 /// ```
 /// # use ha_core as ha;
-/// # use std::sync::Arc;
-/// # use ha::{Coordinator, memory::MemoryBackend};
+/// # /// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
@@ -59,12 +56,12 @@ use crate::token::Token;
 /// the check, so pass the token to the resource, or guard the write with the [fence](Grant::fence).
 #[derive(Clone)]
 pub struct Leading {
-    engine: Arc<Engine<State>>,
+    office: Office,
 }
 
 impl Leading {
-    pub(super) fn new(engine: Arc<Engine<State>>) -> Self {
-        Self { engine }
+    pub(super) fn new(office: Office) -> Self {
+        Self { office }
     }
 
     /// Whether this node leads.
@@ -84,10 +81,10 @@ impl Leading {
     #[must_use]
     pub fn grant(&self) -> Option<Grant> {
         // A fork must take no lock that a thread of its parent may have held.
-        if self.engine.shared().is_forked() {
+        if self.office.shared().is_forked() {
             return None;
         }
-        let latest = self.engine.callers.latest_grant();
+        let latest = self.office.callers().latest_grant();
         // The machine learns of a deadline only when it runs again, so the clock has to decide.
         latest.filter(|grant| planted(Bug::LeadsUntilTold) || grant.is_valid())
     }
@@ -95,6 +92,6 @@ impl Leading {
 
 impl fmt::Debug for Leading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Leading").field("election", self.engine.name()).field("token", &self.token()).finish()
+        f.debug_struct("Leading").field("election", self.office.name()).field("token", &self.token()).finish()
     }
 }

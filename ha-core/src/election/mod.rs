@@ -7,7 +7,8 @@
 // `state` is the protocol, and says why it is safe. `driver` carries its results to the callers of
 // `Election`, `leadership` and `leading`. `observer` is a second machine, which only watches.
 // `record` and `history` are the stored format, and `report` reads it for operators. Partitions and
-// jobs use this election too.
+// jobs use this election too. `pair` builds the election on two stores from two of them, and `office`
+// lets the same handles serve both kinds.
 
 mod driver;
 #[cfg(test)]
@@ -17,6 +18,8 @@ mod leadership;
 mod leading;
 pub(crate) mod moving;
 mod observer;
+mod office;
+pub(crate) mod pair;
 mod record;
 pub(crate) mod report;
 mod state;
@@ -45,7 +48,8 @@ use crate::note::Note;
 use crate::session::{Grant, Heartbeat, Shared, guarded};
 use crate::visible::Visible;
 use driver::ElectionCallers;
-use state::{Candidacy, OnDrain, Order, Request, State, TRANSFER};
+use office::Office;
+use state::{Candidacy, OnDrain, Order, State, shuts_down};
 
 /// Elects one node as the leader, and replaces it when it fails.
 ///
@@ -93,7 +97,7 @@ use state::{Candidacy, OnDrain, Order, Request, State, TRANSFER};
 /// [may be preempted](Self::preempt).
 #[derive(Clone)]
 pub struct Election {
-    engine: Arc<Engine<State>>,
+    office: Office,
     candidacy: Candidacy,
     requires: Vec<Name>,
 }
@@ -114,7 +118,7 @@ impl Election {
             let callers = ElectionCallers::new(office, &keys);
             (State::new(keys, shared.identity().node.clone(), OnDrain::StepDown), callers)
         });
-        Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
+        Self::with(Office::OneStore(engine))
     }
 
     /// The election of an assignor. `engine` distinguishes it from another one of the same name.
@@ -127,7 +131,15 @@ impl Election {
             let state = State::new(keys, shared.identity().node.clone(), OnDrain::Ignore);
             (state.in_order(Order::Random), callers)
         });
-        Self { engine, candidacy: Candidacy::default(), requires: Vec::new() }
+        Self::with(Office::OneStore(engine))
+    }
+
+    pub(crate) fn on_two_stores(stores: [&Arc<Shared>; 2], name: Name) -> Result<Self, Error> {
+        Ok(Self::with(Office::TwoStores(pair::engine(stores, &name)?)))
+    }
+
+    fn with(office: Office) -> Self {
+        Self { office, candidacy: Candidacy::default(), requires: Vec::new() }
     }
 
     /// Sets the priority of this candidate. The candidate with the highest priority is elected.
@@ -220,7 +232,7 @@ impl Election {
         if planted(Bug::StandbyMustFeed) {
             return self.heartbeat(heartbeat);
         }
-        self.candidacy.heartbeats.attach(heartbeat, self.engine.shared().runtime());
+        self.candidacy.heartbeats.attach(heartbeat, self.office.shared().runtime());
         self
     }
 
@@ -233,9 +245,9 @@ impl Election {
     /// [problem](crate::inspect::Problem) if no other node leads.
     #[must_use]
     pub fn heartbeat(self, heartbeat: &Heartbeat) -> Self {
-        if !self.engine.shared().is_forked() {
-            self.engine.callers.heartbeats.attach(heartbeat, self.engine.shared().runtime());
-            driver::monitor_heartbeats(&self.engine);
+        if !self.office.shared().is_forked() {
+            self.office.callers().heartbeats.attach(heartbeat, self.office.shared().runtime());
+            driver::monitor_heartbeats(&self.office);
         }
         self
     }
@@ -243,7 +255,7 @@ impl Election {
     /// The name of the election.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.engine.name().as_str()
+        self.office.name().as_str()
     }
 
     /// Campaigns until this node is elected. It waits through outages of the backend and losses of
@@ -256,13 +268,15 @@ impl Election {
     /// * `TooLarge` if the address is too long.
     /// * `Closed` after a shutdown.
     /// * `Denied` or `Corrupt` from the backend.
+    /// * `Incompatible` if the election uses [two stores](crate::Coordinator::election_on_two_stores), and
+    ///   this handle names only one of them, or pairs it with a third.
     ///
     /// # Cancel safety
     /// Dropping the future withdraws the candidate. No abandoned entry leads or delays other
     /// candidates.
     pub async fn campaign(&self) -> Result<Leadership, Error> {
         self.check()?;
-        let shared = self.engine.shared();
+        let shared = self.office.shared();
         let priority = self.candidacy.priority;
         let span = || {
             tracing::info_span!(
@@ -274,16 +288,13 @@ impl Election {
         };
         let since = shared.runtime().now();
         let leadership = log::in_span(span, self.stand()).await?;
-        shared.meters().waited(self.engine.callers.office, shared.runtime().now().saturating_since(since));
+        shared.meters().waited(self.office.callers().office, shared.runtime().now().saturating_since(since));
         Ok(leadership)
     }
 
     async fn stand(&self) -> Result<Leadership, Error> {
         loop {
-            let campaign = |caller| Request::Campaign { caller, candidacy: self.candidacy.clone() };
-            let cancel = |caller| Request::Cancel { caller };
-            let campaigns = &self.engine.callers.campaigns;
-            let leadership = self.engine.call_or_cancel("campaign", campaigns, campaign, cancel).await?;
+            let leadership = self.office.campaign(self.candidacy.clone()).await?;
             if planted(Bug::ExpiredGrantHandedOut) {
                 return Ok(leadership);
             }
@@ -319,7 +330,12 @@ impl Election {
         Fut: Future<Output = Result<(), Failure>> + Send,
     {
         let work = move |leadership: &Leadership| handler(state.clone(), leadership.grant());
-        holding::run(self.engine.shared(), || self.campaign(), work).await
+        holding::run(self.office.shared(), || self.campaign(), work).await?;
+        // It must not look like a shutdown if the second coordinator was dropped.
+        match self.office.second() {
+            Some(second) if !self.office.shared().is_shutting_down() => second.end_run(shuts_down()),
+            _ => Ok(()),
+        }
     }
 
     /// Runs `work` whenever this node leads. When `work` ends by itself, this resigns and returns
@@ -363,7 +379,7 @@ impl Election {
         loop {
             let leadership = match self.campaign().await {
                 Ok(leadership) => leadership,
-                Err(error) => return Err(self.engine.shared().after_running_work(error).await),
+                Err(error) => return Err(self.office.shared().after_running_work(error).await),
             };
             let ended = guarded(&leadership, work(leadership.grant())).await;
             leadership.resign().await?;
@@ -384,6 +400,7 @@ impl Election {
     /// * `InvalidInput` if this node does not lead, or `node` is not a candidate. Nothing was
     ///   changed.
     /// * `Unavailable` if the candidate vanished at the last moment. Leadership was resigned.
+    /// * `Unavailable` if the election has two stores, and one of them is away. Nothing was changed.
     /// * `SessionLost` if leadership was lost meanwhile.
     ///
     /// With the effect [`Unknown`](crate::Effect::Unknown), leadership may have been handed over
@@ -392,27 +409,25 @@ impl Election {
     /// # Cancel safety
     /// The transfer continues if the future is dropped.
     pub async fn transfer_to(&self, node: &str) -> Result<(), Error> {
-        let target = Name::parse_user("node", node)?;
-        let transfer = |caller| Request::Transfer { target, caller };
-        self.engine.call(TRANSFER, &self.engine.callers.changes, transfer).await
+        self.office.transfer(Name::parse_user("node", node)?).await
     }
 
     /// Returns a [`LeaderObserver`], which follows the leader without campaigning.
     #[must_use]
     pub fn observe(&self) -> LeaderObserver {
-        LeaderObserver::new(self.engine.shared(), self.engine.name())
+        LeaderObserver::new(self.office.shared(), self.office.second(), self.office.name())
     }
 
     /// Returns a [`Leading`], which reports without waiting whether this node leads.
     #[must_use]
     pub fn leading(&self) -> Leading {
-        Leading::new(Arc::clone(&self.engine))
+        Leading::new(self.office.clone())
     }
 
     fn check(&self) -> Result<(), Error> {
-        let identity = self.engine.shared().identity();
-        let error = |kind| Error::new(kind, "campaign").on(format_args!("\"{}\"", self.engine.name()));
-        if identity.observer {
+        let identity = self.office.shared().identity();
+        let error = |kind| Error::new(kind, "campaign").on(format_args!("\"{}\"", self.office.name()));
+        if identity.observer || self.office.second().is_some_and(|second| second.identity().observer) {
             let reason = "this coordinator is an observer and can hold nothing; connect without `observer()`";
             return Err(error(ErrorKind::Unsupported).because(reason));
         }

@@ -16,6 +16,11 @@ pub(crate) fn convert(entry: &Entry, records: &[Entry], crashes: &[CrashRecord],
     match decode::<TenureRecord>(entry) {
         // The successor is gone, and a new candidate could get its revision.
         Ok(tenure) if tenure.handover.is_some() => encode(&TenureRecord { handover: None, ..tenure }),
+        // So is the half, and a new one could get its revision.
+        Ok(mut tenure) if tenure.paired.is_some() => {
+            tenure.paired.iter_mut().for_each(|term| term.half = None);
+            encode(&tenure)
+        }
         _ => entry.value().clone(),
     }
 }

@@ -2,7 +2,11 @@
 //!
 //! The machine watches the leader entry. A new session may reach a server that lags, so the machine
 //! remembers the newest term that it has delivered, and treats an older view as unknown.
+//!
+//! If that entry is the marker of an election on two stores, the machine watches the whole record. `pair`
+//! combines what the two stores show.
 
+mod pair;
 #[cfg(test)]
 mod tests;
 
@@ -15,7 +19,7 @@ use futures_core::Stream;
 use futures_util::stream::unfold;
 use serde::{Deserialize, Serialize};
 
-use super::record::{Keys, LeaderRecord, decode};
+use super::record::{Keys, LeaderRecord, Marker, decode};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, invariant};
 use crate::log;
 use crate::names::{Key, Name};
@@ -27,8 +31,9 @@ use crate::token::Token;
 use crate::view::View;
 use crate::visible::Visible;
 
-/// The id of the only watch.
+/// The ids of the watches.
 const LEADER: u8 = 0;
+const RECORD: u8 = 1;
 
 /// Follows which node leads an election. Get one from
 /// [`Election::observe`](super::Election::observe).
@@ -61,33 +66,49 @@ const LEADER: u8 = 0;
 /// * A period without a leader is reported.
 /// * The newest state is always delivered eventually. Intermediate states may be skipped.
 /// * An observer watches one key, for any number of candidates.
+/// * The holder of one half of an election on [two stores](crate::Coordinator::election_on_two_stores) is
+///   never shown as its leader. An observer of only one store reports `Unknown` while the other could have
+///   a leader.
 ///
 /// # Not promised
 /// An observation gives no right to act, because the leader may have changed since. Guard writes
 /// with the leader's fence or token.
 pub struct LeaderObserver {
-    engine: Arc<Engine<State>>,
+    source: Source,
     feed: Feed<Observation>,
 }
 
+enum Source {
+    OneStore(Arc<Engine<State>>),
+    TwoStores(Arc<pair::Both>),
+}
+
 impl LeaderObserver {
-    pub(super) fn new(shared: &Arc<Shared>, name: &Name) -> Self {
-        let engine = Engine::of(shared, "election observer", name, || {
-            let nothing = Numbered { number: 0, observation: Observation::Unknown };
-            (State::new(Keys::new("election", name).leader), Latest::new(nothing))
-        });
+    pub(super) fn new(shared: &Arc<Shared>, second: Option<&Arc<Shared>>, name: &Name) -> Self {
+        let engine_on = |shared| {
+            Engine::of(shared, "election observer", name, || {
+                (State::new(name), Latest::new(Numbered::default()))
+            })
+        };
+        let engine = engine_on(shared);
+        if let Some(second) = second {
+            let both = Arc::new(pair::Both::new([engine, engine_on(second)]));
+            return Self { feed: Feed::new(Arc::clone(&both).changes()), source: Source::TwoStores(both) };
+        }
         let observations = unfold((Arc::clone(&engine), 0), |(engine, returned)| async move {
-            let newer = |it: &Numbered| (it.number != returned).then(|| it.clone());
-            let latest = engine.callers.wait_for(engine.shared(), |latest| latest.read(newer)).await?;
+            let latest = next_after(&engine, returned).await?;
             Some((latest.observation, (engine, latest.number)))
         });
-        Self { engine, feed: Feed::new(observations) }
+        Self { source: Source::OneStore(engine), feed: Feed::new(observations) }
     }
 
     /// Returns the latest observation, without waiting.
     #[must_use]
     pub fn current(&self) -> Observation {
-        self.engine.callers.read(|latest| latest.observation.clone())
+        match &self.source {
+            Source::OneStore(engine) => engine.callers.read(|latest| latest.observation.clone()),
+            Source::TwoStores(both) => both.current(),
+        }
     }
 
     /// Waits until the observation has changed since the last call, and returns it. The first call
@@ -143,6 +164,22 @@ pub struct Leader {
 struct Numbered {
     number: u64,
     observation: Observation,
+    /// Whether the watches run. One store of two may not know the leader even then.
+    is_live: bool,
+    /// The latest term on two stores that this one has recorded.
+    recorded: Option<Token>,
+}
+
+impl Default for Numbered {
+    fn default() -> Self {
+        Self { number: 0, observation: Observation::Unknown, is_live: false, recorded: None }
+    }
+}
+
+/// Waits for the observation that follows the one with `number`. Returns `None` after a shutdown.
+async fn next_after(engine: &Engine<State>, number: u64) -> Option<Numbered> {
+    let newer = |it: &Numbered| (it.number != number).then(|| it.clone());
+    engine.callers.wait_for(engine.shared(), |latest| latest.read(newer)).await
 }
 
 /// An [`Observation`] whose entry the driver has yet to decode.
@@ -151,30 +188,88 @@ enum Seen {
     Unknown,
     Vacant,
     Leader(Entry),
+    /// The election uses two stores.
+    Paired {
+        observation: Observation,
+        recorded: Option<Token>,
+    },
+}
+
+/// A view, and whether its watch runs.
+#[derive(Debug, Default)]
+struct Watch {
+    view: View,
+    is_interrupted: bool,
+}
+
+impl Watch {
+    fn apply(&mut self, event: WatchEvent) {
+        self.is_interrupted = match event {
+            WatchEvent::Interrupted => true,
+            WatchEvent::Snapshot { .. } => false,
+            WatchEvent::Changed { .. } | WatchEvent::Discontinuity(_) => self.is_interrupted,
+        };
+        self.view.apply(event);
+    }
+
+    fn is_live(&self) -> bool {
+        self.view.is_known() && !self.is_interrupted
+    }
 }
 
 #[derive(Debug)]
 struct State {
-    key: Key,
-    view: View,
-    is_interrupted: bool,
+    keys: Keys,
+    half: Key,
+    leader: Watch,
+    /// It runs while the leader entry is a marker.
+    record: Option<Watch>,
     /// The newest term that the machine has delivered since the last rollback.
     newest: Revision,
+    /// The same for the terms on two stores.
+    newest_paired: Option<Token>,
     delivered: Seen,
 }
 
 impl State {
-    fn new(key: Key) -> Self {
-        let view = View::default();
-        let newest = Revision::default();
-        Self { key, view, is_interrupted: false, newest, delivered: Seen::Unknown }
+    fn new(election: &Name) -> Self {
+        Self {
+            keys: Keys::new("election", election),
+            half: Keys::of_half(election).leader,
+            leader: Watch::default(),
+            record: None,
+            newest: Revision::default(),
+            newest_paired: None,
+            delivered: Seen::Unknown,
+        }
+    }
+
+    fn update_record_watch(&mut self, out: &mut Vec<Output<Seen>>) {
+        let is_paired = self.leader.view.get(&self.keys.leader).and_then(Marker::of).is_some();
+        if is_paired == self.record.is_some() {
+            return;
+        }
+        self.record = is_paired.then(Watch::default);
+        out.push(if is_paired {
+            Output::Watch { watch_id: RECORD, target: WatchTarget::Collection(self.keys.record.clone()) }
+        } else {
+            Output::Unwatch { watch_id: RECORD }
+        });
     }
 
     fn deliver_change(&mut self, out: &mut Vec<Output<Seen>>) {
-        let leader = self.view.get(&self.key);
-        let is_stale = leader.map_or(self.view.revision(), Entry::created) < self.newest;
-        let seen = if !self.view.is_known() || self.is_interrupted || is_stale {
+        let leader = self.leader.view.get(&self.keys.leader);
+        let is_stale = leader.map_or(self.leader.view.revision(), Entry::created) < self.newest;
+        let seen = if !self.leader.is_live() || is_stale {
             Seen::Unknown
+        } else if let Some(record) = &self.record {
+            match pair::see(record.view.get(&self.keys.tenure), record.view.get(&self.half)) {
+                (observation, recorded) if record.is_live() && recorded >= self.newest_paired => {
+                    self.newest_paired = recorded;
+                    Seen::Paired { observation, recorded }
+                }
+                _ => Seen::Unknown,
+            }
         } else if let Some(leader) = leader {
             self.newest = leader.created();
             Seen::Leader(leader.clone())
@@ -195,21 +290,23 @@ impl Machine for State {
     fn on_input(&mut self, input: Input<()>, _: &Context<'_>, out: &mut Vec<Output<Seen>>) {
         match input {
             Input::SessionUp { .. } => {
-                out.push(Output::Watch { watch_id: LEADER, target: WatchTarget::Entry(self.key.clone()) });
+                out.push(Output::Watch {
+                    watch_id: LEADER,
+                    target: WatchTarget::Entry(self.keys.leader.clone()),
+                });
             }
-            Input::SessionDown => self.view.reset(),
+            Input::SessionDown => self.leader.view.reset(),
+            Input::Watched { watch_id: LEADER, event } => self.leader.apply(event),
             Input::Watched { event, .. } => {
-                self.is_interrupted = match event {
-                    WatchEvent::Interrupted => true,
-                    WatchEvent::Snapshot { .. } => false,
-                    WatchEvent::Changed { .. } | WatchEvent::Discontinuity(_) => self.is_interrupted,
-                };
-                self.view.apply(event);
+                if let Some(record) = &mut self.record {
+                    record.apply(event);
+                }
             }
             Input::Rollback { .. } => {
                 // An older term may lead again. The watch sends a snapshot of the new generation.
-                self.view.reset();
+                self.leader.view.reset();
                 self.newest = Revision::default();
+                self.newest_paired = None;
                 out.push(Output::Reconciled);
             }
             Input::Committed { .. }
@@ -219,12 +316,13 @@ impl Machine for State {
             | Input::Closing
             | Input::Request(()) => {}
         }
+        self.update_record_watch(out);
         self.deliver_change(out);
     }
 
     fn check_invariants(&self) {
         invariant(
-            self.delivered == Seen::Unknown || (self.view.is_known() && !self.is_interrupted),
+            self.delivered == Seen::Unknown || self.leader.is_live(),
             "an observer reports a leader or a vacancy only from a watch that runs",
         );
         if let Seen::Leader(leader) = &self.delivered {
@@ -246,7 +344,10 @@ impl Driver for State {
 
     fn deliver(engine: &Arc<Engine<Self>>, seen: Seen, life: Option<&Arc<Lifetime>>) {
         let base = life.map_or(0, |life| life.token_base());
+        let is_live = seen != Seen::Unknown;
+        let recorded = if let Seen::Paired { recorded, .. } = seen { recorded } else { None };
         let observation = match seen {
+            Seen::Paired { observation, .. } => observation,
             Seen::Unknown => Observation::Unknown,
             Seen::Vacant => Observation::Vacant,
             Seen::Leader(entry) => match decode::<LeaderRecord>(&entry) {
@@ -261,6 +362,8 @@ impl Driver for State {
             },
         };
         log::debug!(node = %Visible(&engine.shared().identity().node), ?observation, "sees who leads");
-        engine.callers.update(|latest| *latest = Numbered { number: latest.number + 1, observation });
+        engine.callers.update(|latest| {
+            *latest = Numbered { number: latest.number + 1, observation, is_live, recorded }
+        });
     }
 }

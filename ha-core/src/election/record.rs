@@ -7,6 +7,15 @@
 //! | `record/tenure` | persistent | [`TenureRecord`] |
 //! | `record/history` | persistent | the latest terms: see [`history`](super::history) |
 //! | `record/withheld` | a session, or persistent if that is withheld | [`WithheldRecord`] |
+//!
+//! An election on [two stores](super::pair) has these in each of them:
+//!
+//! | key below `election/<name>` | lifetime | value |
+//! |---|---|---|
+//! | `record/leader` | persistent | a [`LeaderRecord`] with a [`Marker`] |
+//! | `record/tenure`, `record/history` | persistent | as above, with a [`PairedTerm`] |
+//! | `half-candidates/…`, `record/half`, `record/half-tenure` | as above | the election for this half |
+//! | `fence/<term>` | persistent | empty |
 
 use std::cmp::Reverse;
 
@@ -20,15 +29,23 @@ use crate::session::{Kind, LossReason};
 use crate::spi::{Entry, Revision};
 use crate::stored::{Content, Declaration, Rule, collections};
 use crate::time::Timestamp;
+use crate::token::Token;
 
 pub(super) const TENURE: &str = "tenure";
 pub(super) const HISTORY: &str = "history";
 const WITHHELD: &str = "withheld";
+const LEADER: &str = "leader";
+const HALF_TENURE: &str = "half-tenure";
 
 collections! {
     pub(crate) STORED:
-    pub(crate) RECORD =
-        Declaration::new("election", "record", Rule::new(Content::Election).only(&[TENURE, HISTORY, WITHHELD]));
+    pub(crate) RECORD = Declaration::new(
+        "election",
+        "record",
+        Rule::new(Content::Election).only(&[TENURE, HISTORY, WITHHELD, LEADER, HALF_TENURE]),
+    );
+    /// A move leaves these behind. A leader that outlasts it creates its own again.
+    pub(super) FENCES = Declaration::new("election", "fence", Rule::new(Content::Local));
 }
 
 /// How much of the reason for the end of a term is stored.
@@ -60,7 +77,7 @@ impl Keys {
         let stands_alone = kind == Kind::Election.segment();
         Self {
             candidates: of("candidates"),
-            leader: record.key(Name::internal("leader")),
+            leader: record.key(Name::internal(LEADER)),
             tenure: record.key(Name::internal(TENURE)),
             history: stands_alone.then(|| record.key(Name::internal(HISTORY))),
             withheld: stands_alone.then(|| record.key(Name::internal(WITHHELD))),
@@ -68,9 +85,29 @@ impl Keys {
         }
     }
 
-    /// Whether this is an election of the user, and not a part of another recipe.
+    /// The keys of the election for one half of a term on two stores.
+    pub(super) fn of_half(election: &Name) -> Self {
+        let whole = Self::new(Kind::Election.segment(), election);
+        Self {
+            candidates: Collection::of(
+                Kind::Election.segment(),
+                &[election, &Name::internal("half-candidates")],
+            ),
+            leader: whole.record.key(Name::internal("half")),
+            tenure: whole.record.key(Name::internal(HALF_TENURE)),
+            history: None,
+            ..whole
+        }
+    }
+
+    /// The name of the election, or of the recipe that it is a part of.
+    pub(super) fn election(&self) -> Option<&Name> {
+        self.record.segments().get(1)
+    }
+
+    /// Whether this is an election of the user or a half of one, and not a part of another recipe.
     pub(super) fn stands_alone(&self) -> bool {
-        self.history.is_some()
+        self.withheld.is_some()
     }
 }
 
@@ -114,6 +151,61 @@ pub(super) struct LeaderRecord {
     /// How the previous term ended. The tenure has that only until this term begins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) after: Option<Predecessor>,
+    /// If this is set, the entry is persistent, and no node leads by it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) pair: Option<Marker>,
+}
+
+/// Says that an election uses two stores. It takes the place of the leader entry, which every release
+/// needs to be absent.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Marker {
+    /// The id of this store. It is drawn at random, and a move keeps it.
+    pub(super) id: String,
+    /// The id of the other store, once both have one.
+    pub(super) partner: Option<String>,
+}
+
+impl Marker {
+    /// The marker in `leader`, if that entry is one.
+    pub(super) fn of(leader: &Entry) -> Option<Self> {
+        if leader.owner().is_some() {
+            return None;
+        }
+        decode::<LeaderRecord>(leader).ok()?.pair
+    }
+
+    pub(super) fn encode(&self) -> Bytes {
+        // Earlier releases show this as the name of the leader.
+        let node = "(an election on two stores; upgrade this program)".to_owned();
+        encode(&LeaderRecord {
+            node,
+            address: None,
+            since: None,
+            note: None,
+            after: None,
+            pair: Some(self.clone()),
+        })
+    }
+}
+
+/// What the tenure of an election on two stores says beyond that of one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct PairedTerm {
+    /// The whole token. No base is added to it.
+    pub(super) token: Token,
+    /// The name of the term's fence entry. No other term has it, even if a rollback repeats the token.
+    pub(super) fence: String,
+    pub(super) after: Predecessor,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) address: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) note: Option<String>,
+    /// The creation revision of the leader's half in this store. It is set only once the term has begun.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) half: Option<u64>,
+    /// Whether the leader holds both halves, and renews both in time.
+    pub(super) has_both: bool,
 }
 
 /// The value of the tenure entry. Each grant replaces it by its stamp, so the new leader knows
@@ -136,6 +228,24 @@ pub(super) struct TenureRecord {
     pub(super) ended: Option<Timestamp>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) ending: Option<Ending>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) paired: Option<PairedTerm>,
+}
+
+impl TenureRecord {
+    /// How the term ended, given that it is over.
+    pub(super) fn predecessor(&self) -> Predecessor {
+        let node = self.node.clone();
+        if self.released { Predecessor::Released { node } } else { Predecessor::Vanished { node } }
+    }
+
+    /// The term on two stores, if its leader holds it by the entry `half`. Any other holder of a half is
+    /// a standby.
+    pub(super) fn led_by(&self, half: &Entry) -> Option<&PairedTerm> {
+        let is_of_leader = decode::<LeaderRecord>(half).is_ok_and(|holder| holder.node == self.node);
+        let term = self.paired.as_ref()?;
+        (is_of_leader && term.half == Some(half.created().as_u64())).then_some(term)
+    }
 }
 
 /// How and why a leader resigns.
@@ -222,11 +332,8 @@ pub(super) fn decode<T: DeserializeOwned>(entry: &Entry) -> Result<T, Error> {
 
 /// How the term in `tenure` ended, given that its leader entry is gone.
 pub(super) fn predecessor(tenure: &Entry) -> Predecessor {
-    match decode::<TenureRecord>(tenure) {
-        Ok(TenureRecord { node, released: true, .. }) => Predecessor::Released { node },
-        Ok(TenureRecord { node, released: false, .. }) => Predecessor::Vanished { node },
-        Err(_) => Predecessor::Vanished { node: String::new() },
-    }
+    decode::<TenureRecord>(tenure)
+        .map_or(Predecessor::Vanished { node: String::new() }, |it| it.predecessor())
 }
 
 /// The creation revision of the candidate that `tenure` names as the successor.

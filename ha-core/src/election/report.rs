@@ -4,14 +4,14 @@ use serde::Serialize;
 
 use super::history::{self, TermInfo};
 use super::record::{
-    CandidateRecord, Keys, LeaderRecord, Predecessor, TermEnd, WithheldRecord, decode, handover, predecessor,
-    priority_of, rank,
+    CandidateRecord, Keys, LeaderRecord, Marker, Predecessor, TenureRecord, TermEnd, WithheldRecord, decode,
+    handover, predecessor, priority_of, rank,
 };
 use crate::error::Error;
 use crate::names::{Key, Name};
 use crate::report::{Holder, Reading};
 use crate::session::Kind;
-use crate::spi::Stamp;
+use crate::spi::{Entry, SessionId, Stamp};
 use crate::time::Timestamp;
 use crate::token::Token;
 
@@ -36,11 +36,60 @@ pub struct ElectionInfo {
     /// up its session for that reason is named until it campaigns again, or the next term begins.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub withheld_by: Option<String>,
+    /// What this store knows of the other one, if the election uses
+    /// [two](crate::Coordinator::election_on_two_stores).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub two_stores: Option<TwoStores>,
     #[serde(skip)]
     leader_priority: Option<i32>,
 }
 
+/// An election on two stores, as one of them shows it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct TwoStores {
+    /// The id of this store in the pair.
+    pub id: String,
+    /// The id of the other store. `None` while the two are being paired.
+    pub partner: Option<String>,
+    /// False while the leader lacks one of the stores, or while this one cannot tell whether it leads.
+    pub can_fail_over: bool,
+    /// The node of the latest term, if that has no recorded end and no half in this store. The node has
+    /// vanished, or leads through the other store.
+    pub possible_leader: Option<String>,
+    /// The nodes of earlier releases that campaign on this store alone, and so never lead.
+    pub kept_out: Vec<String>,
+}
+
 impl ElectionInfo {
+    /// Adds those of `standing` that do not lead, in the order of their ranks.
+    fn add_candidates(&mut self, mut standing: Vec<Entry>, tenure: Option<&Entry>) -> Result<(), Error> {
+        let hint = tenure.and_then(handover);
+        standing.sort_by_cached_key(|entry| rank(entry, hint));
+        for entry in standing {
+            let session = entry.owner().map(SessionId::as_str);
+            if self.leader.as_ref().is_some_and(|leader| Some(leader.session.as_str()) == session) {
+                self.leader_priority.get_or_insert(priority_of(&entry));
+                continue;
+            }
+            let CandidateRecord { node, priority, preempt: gives_way, since, .. } = decode(&entry)?;
+            self.candidates.push(Candidate {
+                node,
+                priority,
+                since,
+                stamp: entry.stamp().clone(),
+                gives_way,
+            });
+        }
+        Ok(())
+    }
+
+    /// Whether the end of the present term would leave the election without a leader, because one of its
+    /// two stores is away.
+    pub(crate) fn lacks_failover(&self) -> bool {
+        self.two_stores.as_ref().is_some_and(|pair| !pair.can_fail_over)
+    }
+
     /// Returns the node, with its priority, that would at once preempt `successor` as the leader.
     /// Returns `None` also if `successor` runs a release that does not record whether it [gives
     /// way](super::Election::preempt).
@@ -78,7 +127,7 @@ pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<O
 
 pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<ElectionInfo>, Error> {
     let record = reading.all(&keys.record).await?;
-    let mut standing = reading.all(&keys.candidates).await?;
+    let standing = reading.all(&keys.candidates).await?;
     if record.is_empty() && standing.is_empty() {
         return Ok(None);
     }
@@ -94,12 +143,21 @@ pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<E
         last_term,
         terms: Vec::new(),
         withheld_by: withheld.and_then(|entry| decode::<WithheldRecord>(entry).ok()).map(|it| it.node),
+        two_stores: None,
         leader_priority: None,
     };
-    if let Some(entry) = record.iter().find(|entry| *entry.key() == keys.leader) {
-        let LeaderRecord { node, address, since, note, after } = decode(entry)?;
-        info.leader_priority = standing.iter().find(|own| own.owner() == entry.owner()).map(priority_of);
-        standing.retain(|candidate| candidate.owner() != entry.owner());
+    let leader = record.iter().find(|entry| *entry.key() == keys.leader);
+    if let Some(marker) = leader.and_then(Marker::of) {
+        info.terms =
+            terms.into_iter().map(|term| term.into_info(|revision| reading.token(revision))).collect();
+        let kept_out = standing.iter().filter_map(|entry| decode::<CandidateRecord>(entry).ok());
+        let kept_out = kept_out.map(|candidate| candidate.node).collect();
+        let Marker { id, partner } = marker;
+        let pair = TwoStores { id, partner, can_fail_over: true, possible_leader: None, kept_out };
+        return read_half(reading, keys, &record, info, pair).await.map(Some);
+    }
+    if let Some(entry) = leader {
+        let LeaderRecord { node, address, since, note, after, .. } = decode(entry)?;
         info.leader = Some(reading.holder(entry.clone(), node, since, note));
         info.address = address;
         info.last_term = after;
@@ -114,13 +172,39 @@ pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<E
         history::add_crashes(&mut terms, reading.crashes().await?);
     }
     info.terms = terms.into_iter().map(|term| term.into_info(|revision| reading.token(revision))).collect();
-    let hint = tenure.and_then(handover);
-    standing.sort_by_cached_key(|entry| rank(entry, hint));
-    for entry in standing {
-        let CandidateRecord { node, priority, preempt: gives_way, since, .. } = decode(&entry)?;
-        info.candidates.push(Candidate { node, priority, since, stamp: entry.stamp().clone(), gives_way });
-    }
+    info.add_candidates(standing, tenure)?;
     Ok(Some(info))
+}
+
+/// Completes the report on an election on two stores. The holder of a half leads only once it has said so.
+async fn read_half(
+    reading: &Reading,
+    keys: &Keys,
+    record: &[Entry],
+    mut info: ElectionInfo,
+    mut pair: TwoStores,
+) -> Result<ElectionInfo, Error> {
+    let find = |key: &Key| record.iter().find(|entry| entry.key() == key);
+    let Some(half_keys) = keys.election().map(Keys::of_half) else { return Ok(info) };
+    let tenure = find(&keys.tenure).and_then(|entry| decode::<TenureRecord>(entry).ok());
+    if let Some(tenure) = tenure.filter(|tenure| tenure.paired.is_some() && tenure.ending.is_none()) {
+        let led = find(&half_keys.leader).and_then(|half| Some((half, tenure.led_by(half)?)));
+        pair.can_fail_over = led.is_some_and(|(_, term)| term.has_both);
+        if let Some((half, term)) = led {
+            let holder = reading.holder(half.clone(), tenure.node.clone(), tenure.since, term.note.clone());
+            info.leader = Some(Holder { token: term.token, ..holder });
+            info.address.clone_from(&term.address);
+            info.last_term = Some(term.after.clone());
+        } else {
+            pair.possible_leader = Some(tenure.node.clone());
+        }
+        if let Some(latest) = info.terms.first_mut() {
+            latest.end = if led.is_some() { TermEnd::Ongoing } else { TermEnd::Unknown };
+        }
+    }
+    info.two_stores = Some(pair);
+    info.add_candidates(reading.all(&half_keys.candidates).await?, find(&half_keys.tenure))?;
+    Ok(info)
 }
 
 /// The key of the entry that each new term rewrites. In a job it alone outlasts the nodes.

@@ -14,6 +14,7 @@
 //!
 //! `docs/adr/0003-an-election-has-a-record-and-a-tenure.md` gives the reasons for this design.
 
+mod admission;
 mod defects;
 mod head_start;
 #[cfg(test)]
@@ -25,7 +26,7 @@ use std::time::Duration;
 
 use super::history;
 use super::record::{
-    CandidateRecord, Ending, Keys, LeaderRecord, Predecessor, TenureRecord, TermEnd, decode, encode,
+    CandidateRecord, Ending, Keys, LeaderRecord, Marker, Predecessor, TenureRecord, TermEnd, decode, encode,
     handover, predecessor, priority_of, rank,
 };
 use crate::defects::{Bug, planted};
@@ -41,6 +42,7 @@ use crate::session::{Heartbeats, LossReason, Outage};
 use crate::spi::{Committed, Entry, Listing, Naming, Outcome, Page, Revision, Stamp, Txn, WatchTarget};
 use crate::time::{Instant, Timestamp};
 use crate::view::View;
+pub(super) use admission::Admission;
 use head_start::{Favourite, HeadStart};
 use withheld::Mark;
 
@@ -54,7 +56,7 @@ const SPREAD: Duration = Duration::from_millis(50);
 const SUCCESSOR_DELAY: Duration = Duration::from_secs(1);
 /// How long a better candidate has to campaign before the leader hands over. A candidate that comes
 /// and goes therefore ends no term.
-const PREEMPT_AFTER: Duration = Duration::from_millis(500);
+pub(super) const PREEMPT_AFTER: Duration = Duration::from_millis(500);
 /// The back-off after a failed request or a lost race.
 const BACK_OFF: Duration = Duration::from_millis(50);
 /// The page size of a scan. A process rarely has more candidates, restored ones included.
@@ -128,6 +130,8 @@ pub(super) enum Request {
     Exposed,
     /// The service has stopped feeding its heartbeat, or feeds it again.
     Health(bool),
+    /// The election on two stores decides when the candidate for its half may try.
+    Admit(Admission),
 }
 
 #[derive(Debug)]
@@ -164,6 +168,13 @@ pub(super) struct Elected {
     pub(super) vacancy: Vacancy,
 }
 
+impl Elected {
+    /// The request that gives the leadership back, because its grant has run out on the way.
+    pub(super) fn undelivered(self) -> Request {
+        Request::Undelivered { leadership: self.leadership, caller: self.caller, candidacy: self.candidacy }
+    }
+}
+
 /// The time without a leader that a grant ends, as this process saw it when it sent that grant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Vacancy {
@@ -195,6 +206,8 @@ pub(super) struct State {
     handover: Option<Handover>,
     watches: Watches,
     head_start: HeadStart,
+    /// Only the election for a half has one.
+    gate: Option<admission::Gate>,
     /// Since when this leader has seen a candidate of higher priority.
     outranked_since: Option<Instant>,
     /// The attempt to join and lead in one commit had a conflict, so the next commit only joins.
@@ -386,7 +399,7 @@ impl Machine for State {
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
         self.session.apply(&input);
         match input {
-            Input::Request(request) => self.on_request(request, out),
+            Input::Request(request) => self.on_request(request, context.now, out),
             Input::Committed { tag, outcome } => self.on_committed(tag, outcome, context.now, out),
             Input::Listed { tag, listing } => self.on_listed(tag, listing, context.now, out),
             Input::Stale { tag } => self.on_stale(tag, out),
@@ -475,6 +488,7 @@ impl State {
             handover: None,
             watches: Watches::default(),
             head_start: HeadStart::default(),
+            gate: None,
             outranked_since: None,
             joins_first: false,
             last_leadership: 0,
@@ -533,7 +547,7 @@ impl State {
 
     // Requests of callers -------------------------------------------------------------------------
 
-    fn on_request(&mut self, request: Request, out: &mut Outputs) {
+    fn on_request(&mut self, request: Request, now: Instant, out: &mut Outputs) {
         match request {
             Request::Campaign { caller, .. } if self.session.is_closing() => {
                 out.push(Output::Deliver(Delivery::Rejected { caller, error: shuts_down() }));
@@ -559,6 +573,7 @@ impl State {
             }
             // `advance` ends the grant if the node is drained.
             Request::Exposed => {}
+            Request::Admit(admission) => self.admit(admission, now),
             Request::Health(is_healthy) => {
                 self.is_healthy = is_healthy;
                 if !is_healthy && let Some(leadership) = self.leadership() {
@@ -644,6 +659,7 @@ impl State {
         let takes_part = self.would_campaign() || self.has_entries();
         self.watches.set_open(takes_part, &self.keys, self.order, out);
         self.check_record(context.now, out);
+        self.check_marker(out);
         if self.restraint == Restraint::Stopped {
             out.extend(self.leadership().map(|leadership| ended(leadership, LossReason::Drained)));
         }
@@ -683,6 +699,15 @@ impl State {
         if !is_shown && record.revision() >= *revision && !self.reconciler.is_reconciling() {
             out.push(ended(term.leadership, LossReason::Removed));
             self.lead = Lead::None;
+        }
+    }
+
+    /// Rejects the callers if the election uses two stores. The marker would keep them waiting for ever.
+    fn check_marker(&mut self, out: &mut Outputs) {
+        let record = &self.watches.record;
+        if record.is_known() && record.get(&self.keys.leader).and_then(Marker::of).is_some() {
+            let election = self.keys.election().map(Name::to_string).unwrap_or_default();
+            self.reject_waiters(|| uses_two_stores(&election), out);
         }
     }
 
@@ -737,6 +762,7 @@ impl State {
                 since: term.since,
                 ended: Some(Timestamp::of(context.wall)),
                 ending: Some(handed_over.unwrap_or_else(|| ending.clone())),
+                paired: None,
             };
             txn = txn.update(term.tenure.clone(), encode(&tenure));
             if let Candidate::Standing { stamp, .. } = &self.candidate {
@@ -759,7 +785,7 @@ impl State {
     /// Creates the candidate entry. If no other process leads or campaigns, the same commit elects
     /// it.
     fn send_join(&mut self, context: &Context<'_>, out: &mut Outputs) {
-        let Watches { record, candidates, vacant_since, .. } = &self.watches;
+        let Watches { record, candidates, .. } = &self.watches;
         let is_free = self.candidate == Candidate::None && self.lead == Lead::None;
         let is_known = record.is_known() && (candidates.is_known() || self.order == Order::Random);
         if !is_free || !is_known || !self.may_lead() {
@@ -779,7 +805,7 @@ impl State {
         let txn = Txn::new().create_owned(key.clone(), value, Naming::Unique);
         // A hint may name a successor that the view of the candidates does not show yet.
         let is_alone =
-            vacant_since.is_some() && candidates.entries().next().is_none() && self.hint().is_none();
+            self.open_since().is_some() && candidates.entries().next().is_none() && self.hint().is_none();
         let gives_way = matches!(self.favourite(), Some(Favourite::Another { until }) if context.now < until);
         if is_alone && !self.joins_first && !gives_way {
             let (txn, vacancy) = self.with_grant(txn, &candidacy, context);
@@ -819,6 +845,7 @@ impl State {
             since: Some(now),
             note: candidacy.note.to_text(),
             after: Some(predecessor.clone()),
+            pair: None,
         });
         let tenure = encode(&TenureRecord {
             node: node.to_owned(),
@@ -827,6 +854,7 @@ impl State {
             since: Some(now),
             ended: None,
             ending: None,
+            paired: None,
         });
         let put = |txn: Txn, key: &Key, old: Option<&Entry>, value| match old {
             None => txn.create_persistent(key.clone(), value, Naming::Reusable),
@@ -836,7 +864,7 @@ impl State {
         let mut txn = put(txn, &self.keys.tenure, old_tenure, tenure);
         if let Some(key) = &self.keys.history {
             let old = self.watches.record.get(key);
-            txn = put(txn, key, old, history::with_new_term(old, old_tenure, node, now));
+            txn = put(txn, key, old, history::with_new_term(old, old_tenure, node, now, None));
         }
         (txn, Vacancy { predecessor, since: self.watches.vacant_since, until: now })
     }
@@ -847,7 +875,7 @@ impl State {
     }
 
     fn favourite(&self) -> Option<Favourite> {
-        self.head_start.favourite(&self.node, self.watches.vacant_since?)
+        self.head_start.favourite(&self.node, self.open_since()?)
     }
 
     /// When this candidate may try, by its rank. `None` without a vacancy, or if it cannot lead.
@@ -858,6 +886,9 @@ impl State {
         }
         if self.order == Order::Random {
             return Some(self.watches.vacant_since? + scattered(stamp.created()));
+        }
+        if self.skips_ranks() {
+            return self.open_since();
         }
         // The machine decides only from a view that shows its own candidate (R9).
         let candidates = &self.watches.candidates;
@@ -872,7 +903,7 @@ impl State {
         if hint != Some(own.created()) && candidates.entries().any(|entry| hint == Some(entry.created())) {
             delay += SUCCESSOR_DELAY;
         }
-        let vacant_since = self.watches.vacant_since?;
+        let vacant_since = self.open_since()?;
         Some(match self.favourite() {
             None => vacant_since + delay,
             Some(Favourite::ThisNode) => vacant_since,
@@ -886,7 +917,8 @@ impl State {
         let Lead::Leading { term, preempt: true, priority, .. } = &self.lead else {
             return;
         };
-        if self.handover.is_some() {
+        // An election on two stores decides that for both of its halves.
+        if self.handover.is_some() || self.gate.is_some() {
             return;
         }
         let higher = self.watches.candidates.entries().filter(|entry| priority_of(entry) > *priority);
@@ -1048,11 +1080,9 @@ impl State {
             self.doubt_handover();
         }
         self.undo(purpose);
-        match error.kind() {
-            ErrorKind::Unavailable | ErrorKind::Recovering | ErrorKind::SessionLost | ErrorKind::Timeout => {}
-            // No caller has asked for the mark.
-            _ if *purpose == Purpose::Mark => {}
-            _ => self.reject_waiters(|| error.duplicate(), out),
+        // No caller has asked for the mark.
+        if is_lasting(error) && *purpose != Purpose::Mark {
+            self.reject_waiters(|| error.duplicate(), out);
         }
         let creates =
             matches!(purpose, Purpose::Join | Purpose::JoinAndGrant(_) | Purpose::Grant(_) | Purpose::Mark);
@@ -1264,6 +1294,12 @@ impl State {
     }
 }
 
+/// Whether a retry of the commit that failed with `error` is unlikely to help.
+pub(super) fn is_lasting(error: &Error) -> bool {
+    use ErrorKind::{Recovering, SessionLost, Timeout, Unavailable};
+    !matches!(error.kind(), Unavailable | Recovering | SessionLost | Timeout)
+}
+
 /// A delay below [`SPREAD`]. Multiples of the golden ratio scatter neighbouring revisions evenly.
 fn scattered(created: Revision) -> Duration {
     let [high, low, ..] = created.as_u64().wrapping_mul(0x9E37_79B9_7F4A_7C15).to_be_bytes();
@@ -1287,6 +1323,12 @@ fn transfer_refused(caller: u64, target: &Name, reason: &str) -> Output<Delivery
     transfer_failed(caller, error.because(reason))
 }
 
-fn shuts_down() -> Error {
+fn uses_two_stores(election: &str) -> Error {
+    Error::new(ErrorKind::Incompatible, "campaign").on(format_args!("\"{election}\"")).because(
+        "this election uses two stores, and this process names only one; give it the second store too",
+    )
+}
+
+pub(super) fn shuts_down() -> Error {
     Error::new(ErrorKind::Closed, "campaign").because("the coordinator shuts down")
 }

@@ -130,6 +130,7 @@ impl Client {
             capabilities: [].into(),
             observer: false,
             guest: None,
+            overrun: crate::OverrunPolicy::Report,
             ttl: Duration::from_secs(10),
         };
         let (shared, controls) = Shared::new(identity, backend.capabilities().clone(), clock);

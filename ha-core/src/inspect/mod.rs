@@ -18,7 +18,7 @@ use futures_core::Stream;
 use futures_util::stream::try_unfold;
 
 pub use crate::election::history::TermInfo;
-pub use crate::election::report::{Candidate, ElectionInfo};
+pub use crate::election::report::{Candidate, ElectionInfo, TwoStores};
 pub use crate::group::report::GroupInfo;
 pub use crate::job::report::JobInfo;
 pub use crate::lock::report::{LockInfo, LockKind, QueueEntry, Share};

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use super::{Backlog, ElectionInfo, GroupInfo, JobInfo, LockInfo, NodeInfo, TermInfo};
+use super::{Backlog, ElectionInfo, GroupInfo, JobInfo, LockInfo, NodeInfo, TermInfo, TwoStores};
 use crate::defects::{Bug, planted};
 use crate::election::TermEnd;
 use crate::group::Status;
@@ -67,6 +67,11 @@ impl Judged for ElectionInfo {
         let last = past.first();
         let ended = past.first().and_then(|term| term.ended);
         let how = last.map(|term| format!("{}, and ", end_of(term))).unwrap_or_default();
+        if let Some(pair) = &self.two_stores
+            && judge_pair(self, pair, found)
+        {
+            return;
+        }
         if let Some(leader) = &self.leader {
             if !found.has_lasted(leader.since, MINUTE) {
                 judge_streak(past, found);
@@ -87,6 +92,39 @@ impl Judged for ElectionInfo {
             found.add(Cause::NoLeader, ended, format!("has no leader: {how}no node stands"));
         }
     }
+}
+
+/// Finds what only an election on two stores can lack. Returns true if that explains a missing leader.
+fn judge_pair(election: &ElectionInfo, pair: &TwoStores, found: &mut Findings<'_>) -> bool {
+    if !pair.kept_out.is_empty() {
+        let nodes = first_few(&pair.kept_out);
+        found.add(
+            Cause::Stalled,
+            None,
+            format!("uses two stores, and keeps out {nodes} for naming only this one"),
+        );
+    }
+    let Some(node) = &pair.possible_leader else {
+        if let Some(leader) = election.leader.as_ref().filter(|_| !pair.can_fail_over) {
+            let message = format!("has no failover: {} leads, but lacks its other store", leader.node);
+            found.add(Cause::NoFailover, None, message);
+        }
+        return false;
+    };
+    // A new leader announces its term a moment after it has recorded it.
+    if found.has_lasted(election.terms.first().and_then(|term| term.since), HAND_OVER) {
+        let what = format!("{node} has vanished, or leads through the other store alone");
+        if election.candidates.is_empty() {
+            found.add(Cause::NoLeader, None, format!("has no leader and no candidate here: {what}"));
+        } else {
+            found.add(
+                Cause::NoFailover,
+                None,
+                format!("has no failover until a node has both stores: {what}"),
+            );
+        }
+    }
+    true
 }
 
 /// Finds leaders that keep failing in the `past` terms, the latest first.

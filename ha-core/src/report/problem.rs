@@ -183,6 +183,8 @@ causes! {
     NoneRunning = "none-running", Critical;
     /// The store refuses all writes, although it has room.
     ReadOnly = "read-only", Critical;
+    /// The leader of an election on two stores lacks one of them, so no other node could take over.
+    NoFailover = "no-failover", Warning;
 }
 
 impl Serialize for Cause {

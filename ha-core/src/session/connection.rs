@@ -173,9 +173,8 @@ impl Options {
         let written = written
             .map(|written| SessionRequest::observer(written, request.node.clone(), Arc::clone(&runtime)));
         let process = identified.as_ref().map(|it| it.process().clone());
-        let Self { connect_timeout, renew_every, overrun, detects_crashes, .. } = self;
-        let settings =
-            Settings { connect_timeout, renew_every, overrun, identified, detects_crashes, written };
+        let Self { connect_timeout, renew_every, detects_crashes, .. } = self;
+        let settings = Settings { connect_timeout, renew_every, identified, detects_crashes, written };
         let writer = self.observer.then(|| Self {
             namespace: self.namespace,
             guest: self.guest,
@@ -216,6 +215,7 @@ impl Options {
         let node = self.node.clone().unwrap_or_else(default_node);
         Ok(Identity {
             ttl: self.ttl,
+            overrun: self.overrun,
             namespace: Name::parse_user("namespace", &self.namespace)?,
             node: Name::parse_user("node", &node)?,
             capabilities: self

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use super::lifetime::{Lifetime, LossReason, Standing, Unfinished};
 use super::shared::Shared;
 use crate::error::{Error, ErrorKind};
-use crate::fence::Fence;
+use crate::fence::{Condition, Fence};
 use crate::names::{Collection, Name};
 use crate::runtime::{BoxFuture, Instant};
 use crate::spi::{Guard, Revision, SessionId, Stamp, Txn};
@@ -112,6 +112,19 @@ impl Grant {
     /// A grant that lasts as long as the incarnation of `stamp`. Its creation gives the token.
     pub(crate) fn new(kind: &'static str, name: Name, stamp: Stamp, life: Arc<Lifetime>) -> Self {
         Self::fenced(kind, name, stamp.created(), (Guard::Held(stamp), None), true, life)
+    }
+
+    /// The term of an election on two stores. `life` is a [span](super::span), and `fence` is the entry
+    /// that is named after the term.
+    pub(crate) fn of_term(name: Name, token: Token, fence: Stamp, life: Arc<Lifetime>) -> Self {
+        Self::fenced(
+            "election",
+            name,
+            Revision::new(token.as_u64()),
+            (Guard::Unchanged(fence), None),
+            true,
+            life,
+        )
     }
 
     /// A grant that lasts only as long as the entry of `stamp` is unchanged.
@@ -276,6 +289,9 @@ impl Grant {
     /// The fence of a [partition](crate::partition::Partitions#not-promised) checks only its
     /// member. It still holds after that partition has moved to another member.
     pub fn fence(&self, txn: Txn) -> Txn {
+        if self.0.life.span().is_some() {
+            return self.to_fence().guard(txn);
+        }
         let (guard, other) = self.0.fence.clone();
         other.into_iter().fold(txn.guard(guard), Txn::guard)
     }
@@ -283,8 +299,12 @@ impl Grant {
     /// The same preconditions, in a form that can be passed to another process as text.
     #[must_use]
     pub fn to_fence(&self) -> Fence {
-        let (guard, other) = self.0.fence.clone();
-        Fence([guard].into_iter().chain(other).collect())
+        match self.0.fence.clone() {
+            (Guard::Unchanged(stamp), _) if self.0.life.span().is_some() => {
+                Fence(vec![Condition::Term(stamp)])
+            }
+            (guard, other) => Fence([guard].into_iter().chain(other).map(Condition::Guard).collect()),
+        }
     }
 
     /// A token that is cancelled when the grant or its session ends.

@@ -11,6 +11,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use super::format::Format;
+use super::span::Span;
 use super::throttle::Throttle;
 use crate::defects::{Bug, planted};
 use crate::runtime::{ForkGuard, Instant, Runtime};
@@ -115,6 +116,8 @@ pub(crate) struct Lifetime {
     reason: OnceLock<LossReason>,
     works: Mutex<BTreeMap<u64, String>>,
     throttle: Throttle,
+    /// Replaces the deadline, in a lifetime that is no session's own.
+    span: OnceLock<Span>,
 }
 
 impl Lifetime {
@@ -144,8 +147,24 @@ impl Lifetime {
             reason: OnceLock::new(),
             works: Mutex::default(),
             throttle: Throttle::new(),
+            span: OnceLock::new(),
         };
         Arc::new(life(Some(Arc::new(life(None)))))
+    }
+
+    /// A lifetime that lasts as long as `span`. It has the clock and the session id of `first`.
+    pub(super) fn of_span(first: &Self, span: Span) -> Arc<Self> {
+        let session = Arc::clone(&first.session);
+        let both =
+            Self::new(session, Arc::clone(&first.runtime), first.epoch, Format::default(), first.now());
+        // The shutdown of a session ends the grants of a span, so this needs no twin of its own.
+        let life = Arc::clone(both.lasting());
+        life.span.get_or_init(|| span);
+        life
+    }
+
+    pub(super) fn span(&self) -> Option<&Span> {
+        self.span.get()
     }
 
     pub(crate) fn session(&self) -> &Arc<dyn Session> {
@@ -223,6 +242,10 @@ impl Lifetime {
 
     /// The deadline, or zero once it has been seen to have passed.
     pub(crate) fn valid_until(&self) -> Instant {
+        if self.span().is_some() {
+            // The clock is read first, so the sum is never too late.
+            return self.now() + self.remaining();
+        }
         Instant::from_nanos(self.valid_until.load(Ordering::Acquire))
     }
 
@@ -238,6 +261,9 @@ impl Lifetime {
         }
         if planted(Bug::NoLocalDeadline) {
             return Duration::from_secs(3_600);
+        }
+        if let Some(span) = self.span() {
+            return span.remaining();
         }
         // Clear a deadline that has passed. An `extend` that read the clock earlier then fails its swap.
         let now = self.runtime.now().nanos();
@@ -322,6 +348,18 @@ impl Lifetime {
             }
         }
         Duration::ZERO
+    }
+
+    /// Waits until the session is no longer suspect: it is renewed, or over.
+    pub(crate) async fn until_certain(&self) {
+        loop {
+            let mut changed = pin!(self.standing_changed.notified());
+            changed.as_mut().enable();
+            if !matches!(self.standing(), Standing::Suspect { .. }) {
+                return;
+            }
+            changed.await;
+        }
     }
 
     /// Ends every grant of this session. The first reason stays.

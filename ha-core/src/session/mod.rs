@@ -14,6 +14,7 @@
 //! | `proof` | renews a session whose opening is slow |
 //! | `timing`, `outages` | say which outage a session survives, and which one it has had |
 //! | `lifetime`, `grant` | what a holder sees: a token, validity, and the reason of a loss |
+//! | `span` | the validity of a term that two sessions carry |
 //! | `watchdog`, `guarded` | end the grants at the deadline, and the work that they guard |
 //! | `shared` | the state that the supervisor shares with the engines |
 //! | `running` | counts the servers and runners that a shutdown waits for |
@@ -42,6 +43,7 @@ mod proof;
 pub(crate) mod registration;
 mod running;
 mod shared;
+pub(crate) mod span;
 pub(crate) mod stalls;
 mod supervisor;
 mod throttle;

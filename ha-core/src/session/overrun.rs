@@ -7,6 +7,7 @@ use super::keepalive::Validity;
 use super::lifetime::Lifetime;
 use super::shared::Shared;
 use crate::log;
+use crate::runtime::for_deadlines;
 use crate::visible::Visible;
 
 /// What to do when guarded work still runs at the time when another process may get its grant.
@@ -40,6 +41,19 @@ pub(super) fn watch(
         report(&owned, &life, policy);
     };
     shared.runtime().spawn("overrun", Box::pin(task));
+}
+
+/// Aborts in place of a stuck I/O thread, which would have logged the overrun and aborted before. It is for
+/// the watchdog.
+pub(super) async fn abort_if_stuck(life: &Lifetime, validity: Validity, policy: OverrunPolicy) {
+    if policy != OverrunPolicy::Abort {
+        return;
+    }
+    let runtime = for_deadlines(life.runtime());
+    runtime.sleep_until(runtime.now() + validity.margin() * 3 / 4).await;
+    if !life.works().is_empty() {
+        std::process::abort();
+    }
 }
 
 /// Reports the work that still runs under `life`.

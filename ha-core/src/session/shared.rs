@@ -21,6 +21,7 @@ use super::grant::Grant;
 use super::lifetime::{Lifetime, LossReason};
 use super::meters::Meters;
 use super::outages::Outages;
+use super::overrun::OverrunPolicy;
 use super::running::Running;
 use super::stalls::{Stall, Stalls};
 use crate::defects::{Bug, planted};
@@ -105,6 +106,7 @@ pub(crate) struct Identity {
     pub(crate) guest: Option<Guest>,
     /// The configured ttl, also of an observer.
     pub(crate) ttl: Duration,
+    pub(crate) overrun: OverrunPolicy,
 }
 
 /// Above this many engines, an idle engine ends at once with its last handle.
@@ -702,6 +704,11 @@ impl Shared {
         if self.is_forked() { Vec::new() } else { self.stalls.list() }
     }
 
+    /// Reports at once that a stall of the election `name` has begun, changed or ended.
+    pub(crate) fn declare_stall(&self, name: &Name, stall: Option<(&'static str, String)>) {
+        self.stalls.declare(self, name.as_str(), stall);
+    }
+
     pub(super) fn check_stalls(&self, of_session: Option<Stall>) {
         self.stalls.check(self, of_session);
     }
@@ -735,6 +742,11 @@ impl Shared {
         }
         self.meters.ended(kind, grant, reason);
         self.emit_with(|| Event::Ended { kind, name: grant.name().into(), token: grant.token(), reason });
+    }
+
+    /// Whether this process leads any election, by its own grant.
+    pub(crate) fn leads(&self) -> bool {
+        !self.is_forked() && lock(&self.leading).values().any(Grant::is_valid)
     }
 
     /// Whether this process leads an election in this term, by its own grant.

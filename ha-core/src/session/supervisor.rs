@@ -22,7 +22,7 @@ use super::events::Event;
 use super::format::{self, Format};
 use super::keepalive::{Keepalive, Schedule, Step, Validity};
 use super::lifetime::{Lifetime, LossReason};
-use super::overrun::{self, OverrunPolicy};
+use super::overrun;
 use super::proof::{self, Proof, Renewing};
 use super::registration::{self, FirstAttempt, Found, Identified, Registration};
 use super::shared::{Control, Shared};
@@ -53,7 +53,6 @@ const KNOWN_SESSIONS: usize = 32;
 pub(crate) struct Settings {
     pub(crate) connect_timeout: Duration,
     pub(crate) renew_every: Option<Duration>,
-    pub(crate) overrun: OverrunPolicy,
     /// The identity of this process; `None` for an observer, which registers no name.
     pub(crate) identified: Option<Identified>,
     pub(crate) detects_crashes: bool,
@@ -248,7 +247,7 @@ impl Supervisor {
     /// released.
     async fn keep(&mut self, mut keepalive: Keepalive) -> Result<bool, Error> {
         if let Some(validity) = keepalive.validity {
-            watchdog::watch(&self.shared, &keepalive.life, validity, self.settings.overrun);
+            watchdog::watch(&self.shared, &keepalive.life, validity, self.shared.identity().overrun);
         }
         let ended = self.renew_until_ended(&mut keepalive).await;
         let (reason, kept) = match ended {
@@ -268,11 +267,11 @@ impl Supervisor {
             life.end(reason);
         }
         if reason == LossReason::Shutdown {
-            overrun::report(&self.shared, &life, self.settings.overrun);
+            overrun::report(&self.shared, &life, self.shared.identity().overrun);
         } else if self.announced {
             log::warn!(%reason, "session lost");
             self.shared.emit(Event::SessionLost(reason));
-            overrun::watch(&self.shared, &life, keepalive.validity, self.settings.overrun);
+            overrun::watch(&self.shared, &life, keepalive.validity, self.shared.identity().overrun);
         }
         self.shared.session_down(life.epoch());
         if !marks.is_empty() {

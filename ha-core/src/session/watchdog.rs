@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::keepalive::Validity;
 use super::lifetime::{Lifetime, LossReason};
-use super::overrun::OverrunPolicy;
+use super::overrun::{self, OverrunPolicy};
 use super::shared::{Control, Shared};
 use crate::defects::{Bug, planted};
 
@@ -32,13 +32,7 @@ pub(super) fn watch(shared: &Arc<Shared>, life: &Arc<Lifetime>, validity: Validi
                 shared.control(Control::Expired { epoch: life.epoch() });
             }
         }
-        if policy == OverrunPolicy::Abort {
-            // The I/O thread logs the overrun and aborts after half of the margin, if it can.
-            runtime.sleep_until(runtime.now() + validity.margin() * 3 / 4).await;
-            if !life.works().is_empty() {
-                std::process::abort();
-            }
-        }
+        overrun::abort_if_stuck(&life, validity, policy).await;
     };
     watchdog.spawn("watchdog", Box::pin(task));
 }

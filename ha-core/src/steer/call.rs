@@ -11,12 +11,13 @@ use std::time::Duration;
 use super::Answer::{self, Done, Refused, Unknown};
 use super::Steering;
 use crate::defects::{Bug, planted};
+use crate::election::pair::unpair::{Unpairing, unpair};
 use crate::error::{Effect, Error, ErrorKind};
-use crate::inspect::{Role, node};
+use crate::inspect::{ElectionInfo, Role, node};
 use crate::lock::permits::{self, Setting};
 use crate::log;
 use crate::names::Name;
-use crate::report::{Holder, ProcessInfo, Reading};
+use crate::report::{Holder, ProcessInfo, Reading, each};
 use crate::runtime::{Backoff, Instant};
 use crate::session::commands::Wanted;
 use crate::session::commands::record::{
@@ -37,6 +38,7 @@ pub(super) enum Task {
         kind: Kind,
         token: Token,
     },
+    Unpair,
     Drain,
     Undrain,
     Pause,
@@ -73,6 +75,7 @@ impl<'a> Call<'a> {
         match task {
             Task::HandOver { to } => self.hand_over(to.as_ref().map(Name::as_str)).await,
             Task::LetGo { kind, token } => self.let_go(kind, token).await,
+            Task::Unpair => self.unpair().await,
             Task::Drain => self.stop(Kind::Node, Action::Drain).await,
             Task::Pause => self.stop(Kind::WorkSet, Action::Pause).await,
             Task::Undrain => self.undo(Kind::Node).await,
@@ -89,9 +92,13 @@ impl<'a> Call<'a> {
         let Some(info) = election::report::read(&self.reading(), Kind::Election, name).await? else {
             return Ok(self.not_there(Kind::Election));
         };
+        let lacks_failover = info.lacks_failover();
         let Some(leader) = info.leader else { return Ok(Refused(format!("no node leads {name:?} now"))) };
         if to == Some(leader.node.as_str()) {
             return Ok(Done);
+        }
+        if lacks_failover && !self.steering.allows_no_failover {
+            return Ok(no_failover(name));
         }
         let Some(next) = info.candidates.iter().find(|it| to.is_none_or(|to| to == it.node)) else {
             return Ok(Refused(match to {
@@ -123,9 +130,12 @@ impl<'a> Call<'a> {
         let reading = self.reading();
         let name = &self.name;
         let holders: Option<Vec<Holder>> = match kind {
-            Kind::Election | Kind::Job => {
-                election::report::read(&reading, kind, name).await?.map(|it| Vec::from_iter(it.leader))
-            }
+            Kind::Election | Kind::Job => match election::report::read(&reading, kind, name).await? {
+                Some(info) if info.lacks_failover() && !self.steering.allows_no_failover => {
+                    return Ok(no_failover(name));
+                }
+                info => info.map(|it| Vec::from_iter(it.leader)),
+            },
             Kind::Lock => {
                 let info = crate::lock::report::read(&reading, name).await?;
                 info.map(|info| info.holders.into_iter().map(|place| place.holder).collect())
@@ -194,6 +204,11 @@ impl<'a> Call<'a> {
             if concerned.is_none() && !self.steering.allows_absent {
                 return Ok(self.not_there(kind));
             }
+            if kind == Kind::Node
+                && let Some(election) = self.led_without_failover(&reading).await?
+            {
+                return Ok(no_failover(&election));
+            }
             let record = Record { command: self.command(action.clone(), kind, None), address: None };
             if let Some(stamp) = self.create(Txn::new().create(key.clone(), record.encode())).await? {
                 break stamp;
@@ -216,6 +231,37 @@ impl<'a> Call<'a> {
                 return Ok(Unknown(why));
             }
         }
+    }
+
+    /// An election that a drain would leave without a leader, unless the operator has accepted that.
+    async fn led_without_failover(&self, reading: &Reading) -> Result<Option<Name>, Error> {
+        if self.steering.allows_no_failover || !reading.shared().capabilities().lists_collections {
+            return Ok(None);
+        }
+        let mut page = Kind::Election.first_page();
+        while let Some(names) = reading.names(&mut page).await? {
+            let found = each(&names, |name| Box::pin(readable_election(reading, name))).await?;
+            for (name, info) in names.iter().zip(found) {
+                let Some(info) = info.filter(ElectionInfo::lacks_failover) else { continue };
+                let leader =
+                    info.leader.map(|it| it.node).or(info.two_stores.and_then(|it| it.possible_leader));
+                if leader.is_some_and(|node| covers(self.name.as_str(), &node)) {
+                    return Ok(Some(name.clone()));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    async fn unpair(&self) -> Result<Answer, Error> {
+        let name = &self.name;
+        Ok(match unpair(&self.client, name).await? {
+            Unpairing::Done => Done,
+            Unpairing::NotPaired => {
+                Refused(format!("election {name:?} has no marker of a pair in this store"))
+            }
+            Unpairing::InUse => Refused(format!("nodes take part in {name:?}; stop all of them first")),
+        })
     }
 
     /// Names what a drain or a pause still waits for.
@@ -439,6 +485,21 @@ impl<'a> Call<'a> {
 
 pub(super) fn pauses() -> Backoff {
     Backoff::new(Duration::from_millis(5), Duration::from_millis(500))
+}
+
+/// A corrupt election must not prevent a drain.
+async fn readable_election(reading: &Reading, name: &Name) -> Result<Option<ElectionInfo>, Error> {
+    match election::report::read(reading, Kind::Election, name).await {
+        Err(error) if error.kind() == ErrorKind::Corrupt => Ok(None),
+        read => read,
+    }
+}
+
+fn no_failover(election: &Name) -> Answer {
+    Refused(format!(
+        "one of the two stores of {election:?} is away, so no node could lead until it is back; to accept \
+         that, use --without-failover, or that option of `steer` in code"
+    ))
 }
 
 fn too_old(node: &str) -> String {

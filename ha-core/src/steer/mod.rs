@@ -78,6 +78,7 @@ pub struct Steering {
     writer: Option<Options>,
     timeout: Duration,
     allows_absent: bool,
+    allows_no_failover: bool,
 }
 
 /// The result of a command.
@@ -95,7 +96,8 @@ pub enum Answer {
 
 impl Steering {
     pub(crate) fn new(shared: &Arc<Shared>, writer: Option<Options>) -> Self {
-        Self { shared: Arc::clone(shared), writer, timeout: Duration::from_secs(30), allows_absent: false }
+        let timeout = Duration::from_secs(30);
+        Self { shared: Arc::clone(shared), writer, timeout, allows_absent: false, allows_no_failover: false }
     }
 
     /// How long a command waits for the nodes. Default: 30 s, which also covers the expiry of a
@@ -111,6 +113,25 @@ impl Steering {
     /// refused, because it is usually misspelt.
     pub fn even_if_absent(self) -> Self {
         Self { allows_absent: true, ..self }
+    }
+
+    /// Also ends the term of an election on [two stores](crate::Coordinator::election_on_two_stores) while
+    /// one of them is away. No node then leads until it is back. By default a hand-over, a release or a drain
+    /// that would do so is refused.
+    pub fn even_without_failover(self) -> Self {
+        Self { allows_no_failover: true, ..self }
+    }
+
+    /// Removes the marker of an election on [two stores](crate::Coordinator::election_on_two_stores) from
+    /// this one. Do it on both, to return to one store or to choose another second one.
+    ///
+    /// Refused while a node takes part on this store. **Stop all nodes first:** the toolkit cannot see a
+    /// leader that holds only the other store.
+    ///
+    /// # Errors
+    /// As [all commands](Self#errors).
+    pub async fn unpair(&self, election: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("election", election)?, Task::Unpair).await
     }
 
     /// Hands an election over to the node `to`, or to the next candidate. Done once that one leads.

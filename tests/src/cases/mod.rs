@@ -76,6 +76,7 @@ const RECIPES: &[&[Case]] = &[
     election::leadership::CASES,
     election::heartbeats::CASES,
     election::outages::CASES,
+    election::two_stores::CASES,
     session::takeover::CASES,
     session::crash_detection::CASES,
     group::membership::CASES,

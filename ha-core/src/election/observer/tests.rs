@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Keys, LEADER, Seen, State};
+use super::{LEADER, Seen, State};
 use crate::engine::{Context, Input, Machine, Output};
 use crate::names::Name;
 use crate::runtime::Instant;
@@ -16,7 +16,7 @@ struct Scene(State);
 
 impl Scene {
     fn new() -> Self {
-        Self(State::new(Keys::new("election", &Name::parse("e").unwrap()).leader))
+        Self(State::new(&Name::parse("e").unwrap()))
     }
 
     fn feed(&mut self, input: Input<()>) -> Vec<Delivered> {
@@ -36,7 +36,7 @@ impl Scene {
     fn snapshot(&mut self, term: Option<u64>, revision: u64) -> Vec<Delivered> {
         let entry = |term| {
             let term = Revision::new(term);
-            let stamp = Stamp::new(self.0.key.clone(), term, term, Bytes::new());
+            let stamp = Stamp::new(self.0.keys.leader.clone(), term, term, Bytes::new());
             Entry::new(stamp, Bytes::new(), None)
         };
         let entries = term.map(entry).into_iter().collect();

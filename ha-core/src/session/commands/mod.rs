@@ -61,7 +61,7 @@ impl Commands {
 }
 
 /// The candidate that an operator wants to lead.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Successor {
     pub(crate) candidate: Key,
     pub(crate) created: Revision,

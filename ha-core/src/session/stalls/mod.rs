@@ -50,7 +50,8 @@ pub struct Stall {
     /// The name of the election, lock, …
     pub name: String,
     /// The cause, for programs: `full`, `too-large`, `denied`, `refused`, `unavailable`,
-    /// `no-answer`, `heartbeat` or `not-stopping`.
+    /// `no-answer`, `heartbeat` or `not-stopping`. An election on two stores also has `no-failover` and
+    /// `not-paired`.
     pub cause: &'static str,
     /// The cause, for people. It is the latest error of the store, if there is one.
     pub message: String,
@@ -83,7 +84,12 @@ impl fmt::Display for Stall {
 
 /// The stalls that this node has reported, by recipe and name.
 #[derive(Default)]
-pub(crate) struct Stalls(Mutex<BTreeMap<(&'static str, String), Reported>>);
+pub(crate) struct Stalls {
+    found: Mutex<BTreeMap<(&'static str, String), Reported>>,
+    /// Those of elections on two stores, by name. They cannot wait for the check after a renewal, because
+    /// this store may be the one that is away.
+    declared: Mutex<BTreeMap<String, Stall>>,
+}
 
 #[derive(Clone)]
 struct Reported {
@@ -93,7 +99,36 @@ struct Reported {
 
 impl Stalls {
     pub(super) fn list(&self) -> Vec<Stall> {
-        lock(&self.0).values().map(|reported| reported.stall.clone()).collect()
+        let mut stalls: Vec<Stall> = lock(&self.declared).values().cloned().collect();
+        stalls.extend(lock(&self.found).values().map(|reported| reported.stall.clone()));
+        stalls.truncate(REPORTED_MAX);
+        stalls
+    }
+
+    /// Sets the cause and the message of the stall of an election on two stores, or ends it.
+    pub(super) fn declare(&self, shared: &Shared, name: &str, stall: Option<(&'static str, String)>) {
+        let recipe = "election";
+        let mut declared = lock(&self.declared);
+        let old = declared.remove(name);
+        let since = old.as_ref().map_or_else(|| shared.timestamp(), |old| old.since);
+        let new =
+            stall.map(|(cause, message)| Stall { recipe, name: name.to_owned(), cause, message, since });
+        declared.extend(new.clone().map(|new| (name.to_owned(), new)));
+        let count =
+            |stall: &Stall| (stall.cause, declared.values().filter(|it| it.cause == stall.cause).count());
+        let counts: Vec<_> = old.iter().chain(&new).map(count).collect();
+        drop(declared);
+
+        for (cause, count) in counts {
+            shared.meters().stalled(recipe, cause, u32::try_from(count).unwrap_or(u32::MAX));
+        }
+        if let Some(stall) = new {
+            log::warn!(election = %Visible(name), cause = stall.cause, "{}", Visible(&stall.message));
+            shared.emit(Event::Stalled(stall));
+        } else if old.is_some() {
+            log::warn!(recipe, name = %Visible(name), "the stall is over");
+            shared.emit(Event::Resumed { recipe, name: name.to_owned() });
+        }
     }
 
     /// Asks all engines, and reports the stalls that have begun, changed or ended. `of_session` is that
@@ -103,7 +138,7 @@ impl Stalls {
             return;
         }
         let now = shared.runtime().now();
-        let before = lock(&self.0).clone();
+        let before = lock(&self.found).clone();
         let mut found = Vec::from_iter(of_session);
         found.extend(shared.listeners().iter().filter_map(|it| it.stall(now)));
         // A new stall must not push out a reported one, which would look like a recovery.
@@ -124,7 +159,7 @@ impl Stalls {
             warnings.extend(warned_at.is_none().then(|| stall.clone()));
             after.insert(key, Reported { stall, warned_at: warned_at.unwrap_or(now) });
         }
-        lock(&self.0).clone_from(&after);
+        lock(&self.found).clone_from(&after);
 
         for Stall { recipe, name, cause, message: error, .. } in &warnings {
             log::warn!(recipe, name = %Visible(name), cause, %error, "work has stalled; retrying");
@@ -143,7 +178,7 @@ impl Stalls {
 
     /// Forgets all stalls, because the coordinator has ended.
     pub(super) fn clear(&self, shared: &Shared) {
-        let reported = std::mem::take(&mut *lock(&self.0));
+        let reported = std::mem::take(&mut *lock(&self.found));
         reported.values().for_each(|it| shared.meters().stalled(it.stall.recipe, it.stall.cause, 0));
     }
 }

@@ -48,6 +48,7 @@ impl Client {
             capabilities: [].into(),
             observer: false,
             guest: None,
+            overrun: crate::OverrunPolicy::Report,
             ttl: TTL,
         };
         let (shared, _control) = Shared::new(identity, backend.capabilities().clone(), Arc::clone(&clock));

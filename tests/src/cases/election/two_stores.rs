@@ -1,0 +1,462 @@
+//! An election on two stores: the one under test, and one in memory.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ha_core::election::{Election, Leadership, Observation, Predecessor, TermEnd};
+use ha_core::inspect::{Cause, ElectionInfo};
+use ha_core::memory::MemoryBackend;
+use ha_core::spi::Txn;
+use ha_core::steer::Answer;
+use ha_core::{Coordinator, ErrorKind, Event, Fence, Heartbeat, LossReason, probe};
+use tokio::task::JoinHandle;
+use tokio::time::sleep;
+
+use crate::cases::common::{COLLECTIONS, CUT, DELETE};
+use crate::faults::Fault;
+use crate::fixtures::{Context, name};
+use crate::verbs::refused;
+use crate::{InTime, timed_out};
+
+crate::case::cases! {
+    "two_stores";
+    a_leader_outlasts_an_outage_of_each_store_in_turn { guarantee: "G403", needs: [CUT] }
+    a_failover_waits_for_both_stores { guarantee: "G403", needs: [CUT] }
+    a_standby_leaves_the_lost_half_to_the_leader { guarantee: "G403", needs: [CUT] }
+    a_hung_leader_gives_up_both_halves { guarantee: "G403" }
+    a_shutdown_hands_over_once_the_handler_has_ended { guarantee: "G403" }
+    tokens_grow_and_the_old_fence_fails_in_both_stores { guarantee: "G404" }
+    a_store_that_comes_back_empty_gets_the_marker_and_the_fence_again { guarantee: "G404" }
+    a_transfer_through_either_store_ends_the_term_first { guarantee: "G405" }
+    a_drain_through_either_store_releases_both_halves { guarantee: "G405", needs: [COLLECTIONS] }
+    without_a_store_preemption_waits_and_commands_need_a_confirmation { guarantee: "G405", needs: [COLLECTIONS] }
+    a_process_with_one_store_or_a_third_is_kept_out { guarantee: "G406" }
+    an_election_on_one_store_is_converted_and_back { guarantee: "G406" }
+    a_leader_restores_a_deleted_marker { guarantee: "G406", needs: [DELETE] }
+    two_coordinators_that_are_no_pair_are_refused { guarantee: "G406" }
+    health_and_reports_say_that_no_failover_is_possible { guarantee: "G407", needs: [CUT] }
+}
+
+const NAME: &str = "database";
+
+/// The store under test, and the second one.
+struct Stores<'a> {
+    cx: &'a Context,
+    memory: Arc<MemoryBackend>,
+}
+
+/// The two coordinators of a process. The first one is on the store under test.
+struct Node([Coordinator; 2]);
+
+impl<'a> Stores<'a> {
+    fn new(cx: &'a Context) -> Self {
+        Self { cx, memory: Arc::new(MemoryBackend::new()) }
+    }
+
+    async fn in_memory(&self, node: &str) -> Coordinator {
+        self.cx.builder_on(self.memory.clone(), node).ttl(self.cx.ttl()).connect().await.in_time()
+    }
+
+    async fn node(&self, node: &str) -> Node {
+        Node([self.cx.node(node).await, self.in_memory(node).await])
+    }
+
+    /// A node whose session on the store under test expires in a cut.
+    async fn mortal_node(&self, node: &str) -> Node {
+        Node([self.cx.mortal_node(node).await, self.in_memory(node).await])
+    }
+
+    async fn cut(&self, store: usize, node: &str) {
+        if store == 0 { self.cx.inject(Fault::Cut(name(node))).await } else { self.memory.faults().cut(node) }
+    }
+
+    async fn heal(&self, store: usize, node: &str) {
+        if store == 0 {
+            self.cx.inject(Fault::Heal(name(node))).await
+        } else {
+            self.memory.faults().heal(node)
+        }
+    }
+
+    async fn lead(&self, election: &Election) -> Leadership {
+        self.cx.within("the node is elected", 40, election.campaign()).await.in_time()
+    }
+
+    async fn elected(&self, campaign: JoinHandle<Leadership>) -> Leadership {
+        self.cx.within("the standby is elected", 40, campaign).await.unwrap()
+    }
+
+    /// Waits until both stores, as `node` sees them, show a leader that has both, and `standbys`.
+    async fn until_whole(&self, node: &Node, standbys: usize) {
+        for store in &node.0 {
+            let is_whole = |info: ElectionInfo| {
+                let can_fail_over = info.two_stores.is_some_and(|pair| pair.can_fail_over);
+                can_fail_over && info.leader.is_some() && info.candidates.len() == standbys
+            };
+            self.cx
+                .until("the leader has both stores", 40, async || info(store).await.is_some_and(is_whole))
+                .await;
+        }
+    }
+}
+
+impl Node {
+    fn election(&self) -> Election {
+        self.0[0].election_on_two_stores(NAME, &self.0[1]).unwrap()
+    }
+
+    /// The same election, with the stores in the other order.
+    fn reversed(&self) -> Election {
+        self.0[1].election_on_two_stores(NAME, &self.0[0]).unwrap()
+    }
+
+    fn has_stall(&self, cause: &str) -> bool {
+        self.0[0].health().stalls.iter().any(|stall| stall.cause == cause)
+    }
+}
+
+fn campaign(election: Election) -> JoinHandle<Leadership> {
+    tokio::spawn(async move { election.campaign().await.unwrap() })
+}
+
+async fn info(node: &Coordinator) -> Option<ElectionInfo> {
+    node.inspect().election(NAME).await.ok()?.found
+}
+
+/// Whether a write under the text of `fence` succeeds.
+async fn passes(node: &Coordinator, fence: &str) -> bool {
+    let key = node.store().collection("fenced").unwrap().key("never written").unwrap();
+    let fence: Fence = fence.parse().unwrap();
+    node.store().commit(fence.guard(Txn::new().absent(key))).await.is_ok_and(|it| it.is_committed())
+}
+
+/// On a busy machine, the short ttl can end the only session of a leader.
+fn assert_goes_on(term: &Leadership) {
+    if !term.is_valid() {
+        timed_out(format!("{term:?} has ended in the outage of one store"));
+    }
+}
+
+async fn a_leader_outlasts_an_outage_of_each_store_in_turn(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (leader, standby) = (stores.mortal_node("a").await, stores.mortal_node("b").await);
+    let mut events = leader.0[0].events();
+    let term = stores.lead(&leader.election()).await;
+    let fence = term.to_fence().to_string();
+    let waiting = campaign(standby.reversed());
+    for away in [0, 1] {
+        stores.until_whole(&leader, 1).await;
+        for node in ["a", "b"] {
+            stores.cut(away, node).await;
+        }
+        cx.until("the session ends", 20, async || leader.0[away].health().session.is_none()).await;
+        sleep(cx.ttl() * 2).await;
+        assert_goes_on(&term);
+        assert_eq!(leader.election().leading().token(), Some(term.token()));
+        for node in ["a", "b"] {
+            stores.heal(away, node).await;
+        }
+        cx.until("the fence works again", 40, async || passes(&leader.0[away], &fence).await).await;
+    }
+    stores.until_whole(&leader, 1).await;
+    assert_goes_on(&term);
+    assert!(!waiting.is_finished());
+
+    let token = term.token();
+    term.resign().await.unwrap();
+    let mut of_grants = Vec::new();
+    while of_grants.len() < 2 {
+        match cx.within("an event comes", 20, events.next()).await.unwrap() {
+            Event::Granted { kind, token, .. } | Event::Ended { kind, token, .. } => {
+                of_grants.push((kind, token))
+            }
+            _ => {}
+        }
+    }
+    assert_eq!(of_grants, [("election", token); 2], "a half is no grant of the service");
+}
+
+async fn a_failover_waits_for_both_stores(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (leader, standby) = (stores.mortal_node("a").await, stores.node("b").await);
+    let term = stores.lead(&leader.election()).await;
+    let waiting = campaign(standby.election());
+    stores.until_whole(&leader, 1).await;
+    stores.cut(1, "b").await;
+    stores.cut(0, "a").await;
+    stores.cut(1, "a").await;
+    assert_eq!(cx.assert_within("the term ends", 20, term.lost()).await, LossReason::Expired);
+    let is_vacant = |info: ElectionInfo| info.leader.is_none();
+    cx.until("the half expires", 20, async || info(&standby.0[0]).await.is_some_and(is_vacant)).await;
+    sleep(cx.ttl() * 2).await;
+    assert!(!waiting.is_finished());
+    assert_eq!(standby.0[0].election(NAME).unwrap().observe().current(), Observation::Unknown);
+
+    stores.heal(1, "b").await;
+    let next = stores.elected(waiting).await;
+    assert_eq!(*next.predecessor(), Predecessor::Vanished { node: "a".into() });
+    assert!(next.token() > term.token());
+}
+
+async fn a_standby_leaves_the_lost_half_to_the_leader(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (leader, standby) = (stores.mortal_node("a").await, stores.node("b").await);
+    let term = stores.lead(&leader.election()).await;
+    let waiting = campaign(standby.election());
+    let observer = standby.election().observe();
+    for away in [0, 1] {
+        stores.until_whole(&standby, 1).await;
+        stores.cut(away, "a").await;
+        let is_vacant = |info: ElectionInfo| info.leader.is_none();
+        cx.until("the half expires", 20, async || info(&standby.0[away]).await.is_some_and(is_vacant)).await;
+        sleep(cx.ttl()).await;
+        assert_goes_on(&term);
+        assert!(
+            matches!(observer.current(), Observation::Leader(it) if it.node == "a" && it.term == term.token())
+        );
+        stores.heal(away, "a").await;
+    }
+    stores.until_whole(&standby, 1).await;
+    assert_goes_on(&term);
+    assert!(!waiting.is_finished());
+}
+
+async fn a_hung_leader_gives_up_both_halves(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (leader, standby) = (stores.node("a").await, stores.node("b").await);
+    let heartbeat = Heartbeat::new(cx.ttl()).unwrap();
+    let term = stores.lead(&leader.election().term_heartbeat(&heartbeat)).await;
+    let next = stores.elected(campaign(standby.election())).await;
+    assert_eq!(term.lost().await, LossReason::Unhealthy);
+    assert!(next.token() > term.token());
+}
+
+async fn a_shutdown_hands_over_once_the_handler_has_ended(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (leader, standby) = (stores.node("a").await, stores.node("b").await);
+    let election = leader.election().drain_at_shutdown();
+    let checkpoint = async |node: Coordinator, grant: ha_core::Grant| {
+        node.shutting_down().await;
+        sleep(Duration::from_millis(200)).await;
+        if passes(&node, &grant.to_fence().to_string()).await {
+            Ok(())
+        } else {
+            Err("the fence fails".into())
+        }
+    };
+    let own = leader.0[0].clone();
+    let running = tokio::spawn(async move { election.run_with(own, checkpoint).await });
+    stores.until_whole(&standby, 0).await;
+    let waiting = campaign(standby.election());
+    stores.until_whole(&standby, 1).await;
+
+    let deadline = cx.ttl() * 40;
+    tokio::try_join!(leader.0[0].shutdown(deadline), leader.0[1].shutdown(deadline)).in_time();
+    running.await.unwrap().unwrap();
+    assert_eq!(*stores.elected(waiting).await.predecessor(), Predecessor::Released { node: "a".into() });
+    let terms = info(&standby.0[0]).await.unwrap().terms;
+    assert_eq!((terms[1].node.as_str(), terms[1].end), ("a", TermEnd::Resigned));
+}
+
+async fn tokens_grow_and_the_old_fence_fails_in_both_stores(cx: Context) {
+    let stores = Stores::new(&cx);
+    let nodes = [stores.node("a").await, stores.node("b").await];
+    let mut earlier: Vec<(ha_core::Token, String)> = Vec::new();
+    for election in [nodes[0].election(), nodes[1].reversed(), nodes[0].election()] {
+        let term = stores.lead(&election).await;
+        let fence = term.to_fence().to_string();
+        for store in &nodes[0].0 {
+            assert!(passes(store, &fence).await);
+            for (token, old_fence) in &earlier {
+                assert!(*token < term.token() && !passes(store, old_fence).await);
+            }
+        }
+        earlier.push((term.token(), fence));
+        term.resign().await.unwrap();
+    }
+    for store in &nodes[0].0 {
+        let shown = info(store).await.unwrap().terms.into_iter().rev().map(|term| term.token);
+        assert!(shown.eq(earlier.iter().map(|(token, _)| Some(*token))));
+    }
+}
+
+async fn a_store_that_comes_back_empty_gets_the_marker_and_the_fence_again(cx: Context) {
+    let stores = Stores::new(&cx);
+    let leader = stores.node("a").await;
+    let term = stores.lead(&leader.reversed()).await;
+    let fence = term.to_fence().to_string();
+    stores.until_whole(&leader, 0).await;
+    assert!(stores.memory.faults().lose(cx.namespace().as_str(), cx.ttl(), |_| true) > 0);
+    stores.until_whole(&leader, 0).await;
+    assert!(term.is_valid() && passes(&leader.0[1], &fence).await);
+
+    let token = term.token();
+    term.resign().await.unwrap();
+    assert!(stores.lead(&stores.node("b").await.election()).await.token() > token);
+}
+
+async fn a_transfer_through_either_store_ends_the_term_first(cx: Context) {
+    let stores = Stores::new(&cx);
+    let nodes = [stores.node("a").await, stores.node("b").await, stores.node("c").await];
+    let mut term = stores.lead(&nodes[0].election()).await;
+    let _older = campaign(nodes[1].election());
+    for (store, next) in [(0, 2), (1, 0)] {
+        stores.until_whole(&nodes[1], 1).await;
+        let successor = campaign(nodes[next].election());
+        stores.until_whole(&nodes[1], 2).await;
+        let steering = nodes[1].0[store].steer();
+        let to = nodes[next].0[0].node().to_owned();
+        let answer = tokio::spawn(async move { steering.hand_over(NAME, Some(&to)).await });
+        assert_eq!(cx.within("the term ends", 40, term.lost()).await, LossReason::Transferred);
+        sleep(Duration::from_millis(300)).await;
+        assert!(term.reserved_until().is_some() && !successor.is_finished());
+        drop(term);
+        term = stores.elected(successor).await;
+        assert_eq!(answer.await.unwrap().in_time(), Answer::Done);
+    }
+    stores.until_whole(&nodes[1], 1).await;
+    let refusal = term.transfer_to("nobody").await.unwrap_err();
+    assert_eq!(refusal.error.kind(), ErrorKind::InvalidInput);
+    refusal.leadership.unwrap().transfer_to("b").await.unwrap();
+}
+
+async fn a_drain_through_either_store_releases_both_halves(cx: Context) {
+    let stores = Stores::new(&cx);
+    let nodes = [stores.node("a").await, stores.node("b").await];
+    let mut term = stores.lead(&nodes[0].election()).await;
+    for store in [0, 1] {
+        let (leader, standby) = (&nodes[store], &nodes[1 - store]);
+        let waiting = campaign(standby.election());
+        stores.until_whole(standby, 1).await;
+        let steering = standby.0[store].steer();
+        let release = async {
+            assert_eq!(term.lost().await, LossReason::Drained);
+            drop(term);
+        };
+        let (answer, ()) = tokio::join!(steering.drain(leader.0[0].node()), release);
+        assert_eq!(answer.in_time(), Answer::Done);
+        term = stores.elected(waiting).await;
+        assert_eq!(steering.undrain(leader.0[0].node()).await.in_time(), Answer::Done);
+    }
+}
+
+async fn without_a_store_preemption_waits_and_commands_need_a_confirmation(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (leader, better) = (stores.node("a").await, stores.node("b").await);
+    let term = stores.lead(&leader.election()).await;
+    stores.cut(1, "a").await;
+    let lacks_store = |info: ElectionInfo| info.two_stores.is_some_and(|pair| !pair.can_fail_over);
+    cx.until("it lacks a store", 20, async || info(&better.0[0]).await.is_some_and(lacks_store)).await;
+    let waiting = campaign(better.election().priority(1));
+    cx.until("it stands", 20, async || info(&better.0[0]).await.is_some_and(|it| it.candidates.len() == 1))
+        .await;
+    sleep(Duration::from_secs(1)).await;
+
+    let steering = better.0[0].steer();
+    let let_go = steering.let_go(ha_core::inspect::Kind::Election, NAME, term.token()).await;
+    for answer in [steering.hand_over(NAME, None).await, steering.drain("a").await, let_go] {
+        assert!(matches!(answer.in_time(), Answer::Refused(why) if why.contains("--without-failover")));
+    }
+    refused(leader.election().transfer_to("b").await, ErrorKind::Unavailable);
+    assert!(term.is_valid());
+
+    stores.heal(1, "a").await;
+    assert_eq!(cx.within("it is preempted", 40, term.lost()).await, LossReason::Transferred);
+    drop(term);
+    let term = stores.elected(waiting).await;
+    stores.cut(1, "b").await;
+    cx.until("it lacks a store", 20, async || info(&leader.0[0]).await.is_some_and(lacks_store)).await;
+    let confirmed = leader.0[0].steer().even_without_failover();
+    let (answer, ()) = tokio::join!(confirmed.drain("b"), async {
+        term.lost().await;
+        drop(term);
+    });
+    assert_eq!(answer.in_time(), Answer::Done);
+}
+
+async fn a_process_with_one_store_or_a_third_is_kept_out(cx: Context) {
+    let stores = Stores::new(&cx);
+    let first = stores.node("a").await;
+    stores.lead(&first.election()).await.resign().await.unwrap();
+    for store in &stores.node("alone").await.0 {
+        let error = refused(store.election(NAME).unwrap().campaign().await, ErrorKind::Incompatible);
+        assert!(error.to_string().contains("give it the second store too"), "{error}");
+    }
+
+    let third = Stores::new(&cx);
+    let stranger = third.node("stranger").await;
+    let waiting = campaign(stranger.election());
+    cx.until("it says why it waits", 20, async || stranger.has_stall("not-paired")).await;
+    assert!(!waiting.is_finished());
+    waiting.abort();
+
+    let other_pair = Node([Stores::new(&cx).in_memory("other").await, third.in_memory("other").await]);
+    stores.lead(&other_pair.election()).await.resign().await.unwrap();
+    refused(cx.within("it fails", 20, stranger.election().campaign()).await, ErrorKind::Incompatible);
+}
+
+async fn an_election_on_one_store_is_converted_and_back(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (old, new) = (cx.node("old").await, stores.node("new").await);
+    let alone = old.election(NAME).unwrap();
+    let before = stores.lead(&alone).await;
+    let waiting = campaign(new.election());
+    cx.until("it says why it waits", 20, async || new.has_stall("not-paired")).await;
+    assert!(before.is_valid() && !waiting.is_finished());
+    let token = before.token();
+    before.resign().await.unwrap();
+    let term = stores.elected(waiting).await;
+    assert!(term.token() > token);
+    assert_eq!(*term.predecessor(), Predecessor::Released { node: "old".into() });
+
+    assert!(matches!(old.steer().unpair(NAME).await.in_time(), Answer::Refused(_)));
+    term.resign().await.unwrap();
+    for store in &new.0 {
+        assert_eq!(store.steer().unpair(NAME).await.in_time(), Answer::Done);
+    }
+    assert_eq!(*stores.lead(&alone).await.predecessor(), Predecessor::Released { node: "new".into() });
+}
+
+async fn a_leader_restores_a_deleted_marker(cx: Context) {
+    let stores = Stores::new(&cx);
+    let leader = stores.node("a").await;
+    let term = stores.lead(&leader.election()).await;
+    let before = info(&leader.0[0]).await.unwrap().two_stores.unwrap();
+    let marker = ha_core::spi::Collection::parse(&["election", NAME, "record"]).unwrap().key(name("leader"));
+    cx.inject(Fault::Delete(cx.namespace().clone(), marker)).await;
+    stores.until_whole(&leader, 0).await;
+    let after = info(&leader.0[0]).await.unwrap().two_stores.unwrap();
+    assert_eq!((after.id, after.partner), (before.id, before.partner));
+    assert!(term.is_valid());
+}
+
+async fn two_coordinators_that_are_no_pair_are_refused(cx: Context) {
+    let node = cx.node("a").await;
+    refused(node.election_on_two_stores(NAME, &node), ErrorKind::InvalidInput);
+    let other = Stores::new(&cx).in_memory("b").await;
+    let error = refused(node.election_on_two_stores(NAME, &other), ErrorKind::InvalidInput);
+    assert!(error.to_string().contains("with one node name"), "{error}");
+}
+
+async fn health_and_reports_say_that_no_failover_is_possible(cx: Context) {
+    let stores = Stores::new(&cx);
+    let leader = stores.mortal_node("a").await;
+    let observer = leader.election().observe();
+    let term = stores.lead(&leader.election()).await;
+    stores.until_whole(&leader, 0).await;
+    stores.cut(0, "a").await;
+    cx.until("the session ends", 20, async || leader.0[0].health().session.is_none()).await;
+    cx.until("its health says so", 20, async || leader.has_stall("no-failover")).await;
+    assert_goes_on(&term);
+    let health = probe::health(&leader.0[0]);
+    assert_eq!((health.status(), health.body().state), (200, "second-store"));
+    assert_eq!(probe::leader(&leader.0[0], &observer).status(), 200);
+    let causes = async || {
+        let problems = leader.0[1].inspect().election(NAME).await.in_time().problems;
+        Vec::from_iter(problems.into_iter().map(|problem| problem.cause))
+    };
+    cx.until("the other store says so", 20, async || causes().await == [Cause::NoFailover]).await;
+
+    stores.heal(0, "a").await;
+    cx.until("all is well", 40, async || causes().await.is_empty() && !leader.has_stall("no-failover")).await;
+}
