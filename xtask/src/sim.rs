@@ -7,7 +7,7 @@ use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
 use crate::{command, executables, sample};
 
-const RECIPES: [&str; 19] = [
+const RECIPES: [&str; 20] = [
     "mutex",
     "election",
     "shared",
@@ -27,6 +27,7 @@ const RECIPES: [&str; 19] = [
     "move",
     "load",
     "sick",
+    "pair",
 ];
 
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
@@ -46,8 +47,9 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     let from = workspace.sample().first_seed().to_string();
     for recipe in RECIPES {
         // A seed of these workloads takes three times as long as one of `work`.
-        let is_slow = ["workers", "service", "keys", "cas", "fleet", "trackers", "names", "load", "sick"]
-            .contains(&recipe);
+        let is_slow =
+            ["workers", "service", "keys", "cas", "fleet", "trackers", "names", "load", "sick", "pair"]
+                .contains(&recipe);
         let fresh = if is_slow { if_slow } else { fresh };
         let seeds = ["--recipe", recipe, "--from", &from, "--count", fresh];
         command::run(&mut simulation(workspace, tier, &seeds))?;

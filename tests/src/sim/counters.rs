@@ -218,6 +218,12 @@ counters! {
     AdviceFollowed = "pieces of advice followed",
     /// A retired source admitted the child of a running node.
     ChildAdmitted = "children admitted by a retired source",
+    /// A leader kept its term while it lacked one of two stores for several ttls.
+    OutageOutlasted = "outages of one of two stores that a term outlasted",
+    /// One of two stores lost all its data.
+    StoreEmptied = "stores of a pair that were emptied",
+    /// No process could restore a marker, so the operator removed the other.
+    Unpaired = "pairs that an operator had to dissolve",
 }
 
 impl Counter {
@@ -343,6 +349,18 @@ impl Counter {
         Self::Shortened,
         Self::Misled,
         Self::Reopened,
+    ];
+
+    /// The events of the workload with two stores.
+    pub(super) const OF_PAIRS: &'static [Self] = &[
+        Self::Granted,
+        Self::LostWhileHeld,
+        Self::Transferred,
+        Self::Crashed,
+        Self::ShutDown,
+        Self::Forgotten,
+        Self::OutageOutlasted,
+        Self::StoreEmptied,
     ];
 
     /// The events of the keys workload.

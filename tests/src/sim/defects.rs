@@ -94,8 +94,8 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else {
-            use Subject::{Cas, Crashes, Fleet, Keys, Load, Move, Names, Sick, Trackers};
-            return ![Keys, Crashes, Cas, Fleet, Trackers, Names, Move, Load, Sick].contains(&subject);
+            use Subject::{Cas, Crashes, Fleet, Keys, Load, Move, Names, Pair, Sick, Trackers};
+            return ![Keys, Crashes, Cas, Fleet, Trackers, Names, Move, Load, Sick, Pair].contains(&subject);
         };
         if let Some(workload) = only_workload(bug) {
             return subject == workload;
@@ -284,8 +284,29 @@ fn only_workload(bug: Bug) -> Option<Subject> {
     }
 }
 
-const LISTED: [(Subject, &[Bug]); 3] =
-    [(Subject::Load, OF_LOAD), (Subject::Sick, OF_SICK), (Subject::Move, OF_MOVES)];
+const LISTED: [(Subject, &[Bug]); 4] = [
+    (Subject::Load, OF_LOAD),
+    (Subject::Sick, OF_SICK),
+    (Subject::Move, OF_MOVES),
+    (Subject::Pair, OF_PAIRS),
+];
+
+const OF_PAIRS: &[Bug] = &[
+    Bug::TermNeedsBothHalves,
+    Bug::TermSurvivesGap,
+    Bug::TermBeginsWithOneHalf,
+    Bug::HalfNotRegained,
+    Bug::HalfReleasedBeforeWorkEnds,
+    Bug::StandbyKeepsHalf,
+    Bug::TokenInOneStore,
+    Bug::TokenOfHalves,
+    Bug::OldFenceKept,
+    Bug::MarkerNotRestored,
+    Bug::AnyStoreIsPartner,
+    Bug::PreemptedInOutage,
+    Bug::NoFailoverUnreported,
+    Bug::HalfShownAsLeader,
+];
 
 const OF_SICK: &[Bug] = &[
     Bug::SickWorkerTakesAll,

@@ -12,8 +12,8 @@ use super::focus::Focus;
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
-    cas, crashes, election, fleet, group, keys, load, moving, mutex, names, partitions, service, shared,
-    sick, slots, steering, store, trackers, work, workers,
+    cas, crashes, election, fleet, group, keys, load, moving, mutex, names, pair, partitions, service,
+    shared, sick, slots, steering, store, trackers, work, workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -61,6 +61,8 @@ pub enum Subject {
     Load,
     /// One node fails, hangs, is slow or flaps, while another compares the reported problems with the truth.
     Sick,
+    /// The nodes campaign on two stores, each of which is cut off, rolled back and emptied by itself.
+    Pair,
 }
 
 impl Subject {
@@ -85,6 +87,7 @@ impl Subject {
         Self::Move,
         Self::Load,
         Self::Sick,
+        Self::Pair,
     ];
 
     /// The events that must occur in a large batch of this workload.
@@ -106,11 +109,13 @@ impl Subject {
             Self::Crashes => &[Counter::OF_RECIPES, &[Counter::CrashReported, Counter::CrashReportedLate]],
             Self::Cas => &[Counter::OF_CAS],
             Self::Move => &[Counter::OF_MOVES],
+            Self::Pair => &[Counter::OF_PAIRS],
             Self::Trackers => &[&[Counter::KeptItemRescued, Counter::KeptItemMerged]],
             Self::Names => &[&[Counter::LastAct, Counter::Revoked, Counter::ShutDown]],
             Self::Fleet => &[&[Counter::Crashed, Counter::Restarted, Counter::StallReported]],
         };
-        let is_ordinary = ![Self::Cas, Self::Fleet, Self::Move, Self::Load, Self::Sick].contains(&self);
+        let is_ordinary =
+            ![Self::Cas, Self::Fleet, Self::Move, Self::Load, Self::Sick, Self::Pair].contains(&self);
         let common = is_ordinary.then_some(&Counter::COMMON);
         let drops = (is_ordinary && self != Self::Service).then_some(&Counter::OF_DROPS);
         common.into_iter().chain(drops).chain(own).flat_map(|counters| counters.iter().copied())
@@ -146,14 +151,7 @@ impl Subject {
         }
     }
 
-    fn program(
-        self,
-        scene: &Arc<cas::Scene>,
-        fleet: &Arc<fleet::Fleet>,
-        stores: &Arc<moving::Stores>,
-        load: &Arc<load::Load>,
-        sick: &Arc<sick::Sick>,
-    ) -> Program {
+    fn program(self, scenes: &Scenes) -> Program {
         match self {
             Self::Mutex => mutex::program(),
             Self::Election => election::program(),
@@ -167,13 +165,14 @@ impl Subject {
             Self::Service => service::program(),
             Self::Keys => keys::program(),
             Self::Crashes => crashes::program(),
-            Self::Cas => scene.program(),
-            Self::Fleet => fleet.program(),
+            Self::Cas => scenes.cas.program(),
+            Self::Fleet => scenes.fleet.program(),
             Self::Trackers => trackers::program(),
             Self::Names => names::program(),
-            Self::Move => stores.program(),
-            Self::Load => load.program(),
-            Self::Sick => sick.program(),
+            Self::Move => scenes.stores.program(),
+            Self::Load => scenes.load.program(),
+            Self::Sick => scenes.sick.program(),
+            Self::Pair => scenes.pair.program(),
         }
     }
 
@@ -204,7 +203,8 @@ impl Subject {
             | Self::Trackers
             | Self::Names
             | Self::Move
-            | Self::Sick => &[],
+            | Self::Sick
+            | Self::Pair => &[],
             Self::Store => &[store::OWNED],
             Self::Load => {
                 &[&["lock", load::NAME], &["lock", load::NAME, "record"], &["election", load::NAME, "record"]]
@@ -240,6 +240,30 @@ impl Subject {
             Self::Move => "move",
             Self::Load => "load",
             Self::Sick => "sick",
+            Self::Pair => "pair",
+        }
+    }
+}
+
+/// The state of those workloads that direct their own runs.
+struct Scenes {
+    cas: Arc<cas::Scene>,
+    fleet: Arc<fleet::Fleet>,
+    stores: Arc<moving::Stores>,
+    load: Arc<load::Load>,
+    sick: Arc<sick::Sick>,
+    pair: Arc<pair::Pair>,
+}
+
+impl Scenes {
+    fn new(seed: u64) -> Self {
+        Self {
+            cas: cas::Scene::new(cas::Trouble::of(seed)),
+            fleet: fleet::Fleet::new(seed),
+            stores: Arc::default(),
+            load: load::Load::new(seed),
+            sick: sick::Sick::new(seed),
+            pair: Arc::default(),
         }
     }
 }
@@ -313,6 +337,7 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
         Subject::Move => moving::shape(&mut plan),
         Subject::Load => load::Load::new(seed).shape(&mut plan),
         Subject::Sick => sick::Sick::new(seed).shape(&mut plan),
+        Subject::Pair => pair::shape(&mut plan),
         _ => {}
     }
     // These seeds include none that the tests keep for a defect.
@@ -327,19 +352,11 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
 /// Runs `seed`.
 #[must_use]
 pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
-    let (plan, scene) = (plan(subject, seed, settings), cas::Scene::new(cas::Trouble::of(seed)));
-    let (fleet, stores) = (fleet::Fleet::new(seed), Arc::<moving::Stores>::default());
-    let load = load::Load::new(seed);
-    let sick = sick::Sick::new(seed);
+    let plan = plan(subject, seed, settings);
+    let scenes = Scenes::new(seed);
     let _planted = Planted::new(settings.defect);
     ha_core::defects::begin_run();
-    let cluster = Cluster::new(
-        seed,
-        plan,
-        settings.defect,
-        subject.program(&scene, &fleet, &stores, &load, &sick),
-        subject.collections(),
-    );
+    let cluster = Cluster::new(seed, plan, settings.defect, subject.program(&scenes), subject.collections());
     if subject == Subject::Store {
         cluster.write_log();
     }
@@ -351,11 +368,12 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     }
     match subject {
         Subject::Service => service::with_bad_observers(|| cluster.run()),
-        Subject::Cas => scene.run(&cluster),
-        Subject::Fleet => fleet.run(&cluster),
-        Subject::Move => stores.run(&cluster, seed),
-        Subject::Load => load.run(&cluster),
-        Subject::Sick => sick.run(&cluster),
+        Subject::Cas => scenes.cas.run(&cluster),
+        Subject::Fleet => scenes.fleet.run(&cluster),
+        Subject::Move => scenes.stores.run(&cluster, seed),
+        Subject::Load => scenes.load.run(&cluster),
+        Subject::Sick => scenes.sick.run(&cluster),
+        Subject::Pair => scenes.pair.run(&cluster),
         _ => cluster.run(),
     }
     if subject == Subject::Work {

@@ -20,6 +20,7 @@ pub(super) mod load;
 pub(super) mod moving;
 pub(super) mod mutex;
 pub(super) mod names;
+pub(super) mod pair;
 pub(super) mod partitions;
 pub(super) mod service;
 pub(super) mod shared;
