@@ -32,10 +32,14 @@ struct Candidacy {
 #[pymethods]
 impl Election {
     #[new]
-    fn new(node: &Node, name: &str, candidacy: Candidacy) -> Result<Self> {
+    fn new(node: &Node, second: Option<&Node>, name: &str, candidacy: Candidacy) -> Result<Self> {
         let Candidacy { priority, preempt, address, requires, note, drain_at_shutdown, heartbeat } =
             candidacy;
-        let mut election = node.get()?.election(name)?.priority(priority).preempt(preempt).note(&note)?;
+        let election = match second {
+            Some(second) => node.get()?.election_on_two_stores(name, second.get()?)?,
+            None => node.get()?.election(name)?,
+        };
+        let mut election = election.priority(priority).preempt(preempt).note(&note)?;
         if drain_at_shutdown {
             election = election.drain_at_shutdown();
         }

@@ -116,8 +116,9 @@ pub(crate) struct Steer(Home<Steering>);
 #[pymethods]
 impl Steer {
     #[new]
-    fn new(node: &Node, timeout: Duration) -> Result<Self> {
-        Ok(Self(Home::new(node.get()?.steer().timeout(timeout))))
+    fn new(node: &Node, timeout: Duration, without_failover: bool) -> Result<Self> {
+        let steering = node.get()?.steer().timeout(timeout);
+        Ok(Self(Home::new(if without_failover { steering.even_without_failover() } else { steering })))
     }
 
     fn hand_over(&self, election: String, to: Option<String>) -> Result<Operation> {
@@ -147,6 +148,7 @@ impl Steer {
             let answer = match command {
                 Command::Drain => steering.drain(&name).await,
                 Command::Undrain => steering.undrain(&name).await,
+                Command::Unpair => steering.unpair(&name).await,
                 Command::Pause => steering.pause(&name).await,
                 Command::Resume => steering.resume(&name).await,
                 Command::ResetPermits => steering.reset_permits(&name).await,
@@ -165,6 +167,7 @@ impl Steer {
 enum Command {
     Drain,
     Undrain,
+    Unpair,
     Pause,
     Resume,
     ResetPermits,
@@ -179,6 +182,7 @@ impl Command {
     const ALL: &[Self] = &[
         Self::Drain,
         Self::Undrain,
+        Self::Unpair,
         Self::Pause,
         Self::Resume,
         Self::ResetPermits,

@@ -81,9 +81,11 @@ class Election(Acquirable["Term[M]", M]):
     campaigns repeatedly; leave each term by ``with term`` or `Term.release`.
     """
 
-    def __init__(self, parent: Handle[M], name: str, candidacy: dict[str, object]) -> None:
+    def __init__(
+        self, parent: Handle[M], name: str, candidacy: dict[str, object], second: _native.Node | None = None
+    ) -> None:
         super().__init__(parent, f"election {name!r}")
-        self._election = _native.Election(self._node, name, candidacy)
+        self._election = _native.Election(self._node, second, name, candidacy)
 
     @waits
     async def run(

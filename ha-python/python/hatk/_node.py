@@ -286,6 +286,7 @@ class Node(Handle[M]):
         note: str = "",
         drain_at_shutdown: bool = False,
         heartbeat: Duration | None = None,
+        second_store: Node[Any] | None = None,
     ) -> Election[M]:
         """The election of this name.
 
@@ -299,7 +300,11 @@ class Node(Handle[M]):
             heartbeat: Ends a term in which `Term.feed` was not called for this long, so that a hung
                 leader is replaced. A standby feeds nothing. The node campaigns again once the term
                 is fed or released.
+            second_store: A node of the same name on another store. The leader then outlasts an outage
+                of either store, and a failover needs both. All nodes must name the same two.
         """
+        if second_store is not None and not isinstance(second_store, Node):
+            raise TypeError("second_store is a node that `hatk.connect` has opened, not a URL")
         candidacy: dict[str, object] = {
             "priority": whole("a priority", priority, -(2**31), 2**31 - 1),
             "preempt": preempt,
@@ -309,7 +314,7 @@ class Node(Handle[M]):
             "drain_at_shutdown": drain_at_shutdown,
             "heartbeat": span(heartbeat),
         }
-        return Election(self, name, candidacy)
+        return Election(self, name, candidacy, second_store._node if second_store else None)
 
     def group(self, name: str) -> Group[M]:
         """The group of this name. It need not be created."""
@@ -486,9 +491,12 @@ class Node(Handle[M]):
         """Shows who holds what."""
         return Inspector(self)
 
-    def steer(self, timeout: Duration = 30) -> Steering[M]:
-        """Issues operator commands, and waits up to ``timeout`` for each."""
-        return Steering(self, timeout)
+    def steer(self, timeout: Duration = 30, *, without_failover: bool = False) -> Steering[M]:
+        """Issues operator commands, and waits up to ``timeout`` for each.
+
+        With ``without_failover``, they also end a term on two stores while one of those is away.
+        """
+        return Steering(self, timeout, without_failover)
 
     def events(self) -> Stream[Event, M]:
         """Yields the events from now on. A reader that is 256 events behind gets ``missed``."""

@@ -143,9 +143,9 @@ class Steering(Handle[M]):
     may still have its effect.
     """
 
-    def __init__(self, parent: Handle[M], timeout: Duration) -> None:
+    def __init__(self, parent: Handle[M], timeout: Duration, without_failover: bool = False) -> None:
         super().__init__(parent, "a command")
-        self._steer = _native.Steer(self._node, span(timeout))
+        self._steer = _native.Steer(self._node, span(timeout), without_failover)
 
     @waits
     async def hand_over(self, election: str, to: str | None = None) -> None:
@@ -166,6 +166,11 @@ class Steering(Handle[M]):
     async def undrain(self, node: str) -> None:
         """Undoes `drain`."""
         await self._command(self._steer.command("undrain", node))
+
+    @waits
+    async def unpair(self, election: str) -> None:
+        """Removes the marker of an election on two stores from this one. Stop its nodes first."""
+        await self._command(self._steer.command("unpair", election))
 
     @waits
     async def pause(self, work_set: str) -> None:
