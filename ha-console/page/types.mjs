@@ -74,6 +74,7 @@
  * @property {Candidate[]} candidates
  * @property {"first" | {released?: {node: string}, vanished?: {node: string}} | null} last_term
  * @property {Term[]} terms Newest first.
+ * @property {{can_fail_over: boolean}} [two_stores]
  */
 
 /** @typedef {Holder & {share: "whole" | "read" | {permits: number}}} QueueEntry */

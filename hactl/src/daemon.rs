@@ -16,6 +16,7 @@ use tokio::sync::{broadcast, watch};
 use crate::failure::{Cause, Failure, Result};
 use crate::guard::{Ended, Guard, Reason, Status};
 use crate::listen::{Board, Server};
+use crate::second_store::SecondStores;
 use crate::settings::{self, Role, Settings};
 use crate::{signals, systemd};
 
@@ -265,6 +266,7 @@ pub(crate) async fn beside<T>(work: impl Future<Output = T>, background: impl Fu
 pub(crate) struct Daemon {
     pub(crate) settings: Settings,
     pub(crate) node: Coordinator,
+    pub(crate) second_stores: SecondStores,
     pub(crate) guard: Guard,
     pub(crate) board: Board,
 }
@@ -314,13 +316,19 @@ impl Daemon {
             systemd::ready();
             systemd::status("connected to the store");
             board.connected(&node);
-            let daemon =
-                Self { settings: settings.clone(), node, guard: guard.clone(), board: board.clone() };
+            let second_stores = SecondStores::new(role.clone(), startup.is_patient);
+            let daemon = Self {
+                settings: settings.clone(),
+                node,
+                second_stores,
+                guard: guard.clone(),
+                board: board.clone(),
+            };
             let ttl = daemon.node.granted_ttl().unwrap_or(Duration::MAX);
             let report = daemon.node.report_tasks(board.reports());
             let chores = async { tokio::join!(exit_when_hung(ttl), Box::pin(report)) };
             let exit = beside(Box::pin(work(&daemon, &control)), chores).await;
-            settings::leave(&daemon.node).await;
+            tokio::join!(settings::leave(&daemon.node), daemon.second_stores.leave());
             exit
         };
         let mourn = async {

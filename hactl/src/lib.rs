@@ -26,6 +26,7 @@ mod output;
 mod render;
 mod rollout;
 mod run;
+mod second_store;
 mod serve;
 mod settings;
 mod setup;

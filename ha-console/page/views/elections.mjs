@@ -30,7 +30,11 @@ export function list() {
   const columns = [
     [
       "Leader",
-      (it) => (it.leader ? link("node", it.leader.node) : stateBadge("election", judgeElection(it))),
+      (it) => [
+        it.leader && link("node", it.leader.node),
+        " ",
+        (!it.leader || it.two_stores?.can_fail_over === false) && stateBadge("election", judgeElection(it)),
+      ],
     ],
     ["For", ({ leader }) => age("election", leader?.since), "number"],
     ["Term", ({ leader }) => (leader ? token(leader.token) : NONE), "number extra"],
@@ -62,6 +66,10 @@ export function detail(name) {
         ["Term", leader ? token(leader.token) : NONE],
         ["Leads for", age("election", leader?.since)],
         ["Term before", lastTerm(election)],
+        election.two_stores !== undefined && [
+          "Stores",
+          election.two_stores.can_fail_over ? "two" : "two; no failover is possible now",
+        ],
         address !== null && ["Address", address],
         Boolean(leader?.note) && ["Note", leader?.note],
       ]),

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::{Stream, stream};
-use ha::election::LeaderObserver;
+use ha::election::{Election, LeaderObserver};
 use ha::inspect::{TaskInfo, TaskState};
 use ha::metrics::Kind::{Counter, Gauge};
 use ha::{Coordinator, probe};
@@ -272,6 +272,11 @@ impl Entry {
             change(task);
         }
         reports.changed.notify_one();
+    }
+
+    /// Makes `/leader` follow `election`, in place of the one of that name on the first store alone.
+    pub(crate) fn follow(&self, election: &Election) {
+        self.update(|task| task.election.iter_mut().for_each(|(_, observer)| *observer = election.observe()));
     }
 
     /// Why the node cannot run the task.

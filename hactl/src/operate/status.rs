@@ -327,9 +327,14 @@ impl Rows for ElectionInfo {
     const HEADINGS: &'static [&'static str] = &["ELECTION", "ROLE", "NODE", "SINCE", "TOKEN", "WHAT"];
 
     fn rows(&self, name: &str, now: Timestamp, table: &mut Table) {
-        match &self.leader {
-            Some(leader) => holder_row(table, name, "leads", leader, now),
-            None => {
+        let possible_leader = self.two_stores.as_ref().and_then(|pair| pair.possible_leader.as_ref());
+        match (&self.leader, possible_leader) {
+            (Some(leader), _) => holder_row(table, name, "leads", leader, now),
+            (None, Some(node)) => {
+                let doubt = format_args!("{node} has vanished, or leads through the other store");
+                table.row(&[&name, &"unknown", &NONE, &NONE, &NONE, &doubt]);
+            }
+            (None, None) => {
                 let last = self.last_term.as_ref().map_or_else(|| "unknown".into(), output::predecessor);
                 table.row(&[&name, &"vacant", &NONE, &NONE, &NONE, &format_args!("last term: {last}")]);
             }

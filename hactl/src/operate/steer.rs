@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha::Token;
 use ha::inspect::{Candidate, ElectionInfo, Kind};
 use ha::lock::Semaphore;
-use ha::steer::Answer;
+use ha::steer::{Answer, Steering};
 
 use super::{Operator, is_of};
 use crate::failure::{Cause, Failure, Result};
@@ -30,6 +30,8 @@ pub(crate) enum Command {
         /// How long to wait
         #[arg(long, visible_alias = "wait", value_name = "TIME", value_parser = duration, default_value = "30s")]
         within: Duration,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
     /// Asks one holder to release its grant, and waits until it has
     LetGo {
@@ -42,6 +44,8 @@ pub(crate) enum Command {
         /// How long to wait
         #[arg(long, value_name = "TIME", value_parser = duration, default_value = "30s")]
         wait: Duration,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
     /// Drains a host for maintenance, and waits until it has no work; the drain survives restarts
     Drain {
@@ -53,6 +57,8 @@ pub(crate) enum Command {
         /// Drains the host even if it is not connected
         #[arg(long)]
         absent: bool,
+        #[command(flatten)]
+        confirmation: Confirmation,
     },
     /// Lets a drained host take work again
     Undrain {
@@ -70,6 +76,11 @@ pub(crate) enum Command {
         #[arg(long, conflicts_with = "number")]
         reset: bool,
     },
+    /// Removes the marker of an election on two stores from this one; stop all of its nodes first
+    Unpair {
+        #[arg(value_parser = name)]
+        election: String,
+    },
     /// Ends the sessions of a dead host, so that other nodes need not wait for its ttl
     End {
         #[arg(value_name = "NODE", value_parser = name)]
@@ -79,6 +90,20 @@ pub(crate) enum Command {
         #[arg(long, required = true)]
         dead: bool,
     },
+}
+
+#[derive(Clone, Copy, Debug, clap::Args)]
+pub(crate) struct Confirmation {
+    /// Also ends a term on two stores while one is away; no node leads until it is back
+    #[arg(long)]
+    without_failover: bool,
+}
+
+impl Confirmation {
+    fn steering(self, operator: &Operator) -> Steering {
+        let steering = operator.node.steer();
+        if self.without_failover { steering.even_without_failover() } else { steering }
+    }
 }
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
@@ -95,17 +120,20 @@ impl Command {
         let steering = operator.node.steer();
         operator.warn_if_held_back();
         let answer = match self {
-            Self::Transfer { election, to, within } => transfer(operator, &election, to, within).await?,
-            Self::LetGo { kind, name, token, wait } => {
+            Self::Transfer { election, to, within, confirmation } => {
+                transfer(operator, confirmation.steering(operator).timeout(within), &election, to).await?
+            }
+            Self::LetGo { kind, name, token, wait, confirmation } => {
                 let kind = match kind {
                     Holdable::Election => Kind::Election,
                     Holdable::Lock => Kind::Lock,
                     Holdable::Slot => Kind::Slots,
                     Holdable::Job => Kind::Job,
                 };
-                steering.timeout(wait).let_go(kind, &name, token).await?
+                confirmation.steering(operator).timeout(wait).let_go(kind, &name, token).await?
             }
-            Self::Drain { machine, wait, absent } => {
+            Self::Drain { machine, wait, absent, confirmation } => {
+                let steering = confirmation.steering(operator);
                 let steering = if absent { steering.even_if_absent() } else { steering };
                 steering.timeout(wait).drain(&machine).await?
             }
@@ -114,6 +142,7 @@ impl Command {
                 set_permits(operator, &semaphore, number).await?
             }
             Self::Permits { semaphore, number: None, .. } => steering.reset_permits(&semaphore).await?,
+            Self::Unpair { election } => unpair(operator, &election).await?,
             Self::End { machine, .. } => end(operator, &machine).await?,
         };
         report(operator, answer)
@@ -141,16 +170,16 @@ async fn set_permits(operator: &Operator, semaphore: &str, number: u32) -> Resul
 
 async fn transfer(
     operator: &Operator,
+    steering: Steering,
     election: &str,
     to: Option<String>,
-    within: Duration,
 ) -> Result<Answer> {
     let before = operator.settings.read(operator.node.inspect().election(election)).await?.found;
     let to = to.map(|machine| before.as_ref().and_then(|it| node_of(it, &machine)).unwrap_or(machine));
     if let Some(refusal) = before.as_ref().and_then(|before| doomed(before, to.as_deref())) {
         return Ok(Answer::Refused(refusal));
     }
-    let answer = operator.node.steer().timeout(within).hand_over(election, to.as_deref()).await?;
+    let answer = steering.hand_over(election, to.as_deref()).await?;
     match before {
         Some(before) if answer == Answer::Done => {
             Ok(confirm(operator, election, &before, to.as_deref()).await)
@@ -221,6 +250,18 @@ async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to:
         );
     }
     Answer::Done
+}
+
+/// The tokens of a pair can exceed those that one of its stores gives alone.
+async fn unpair(operator: &Operator, election: &str) -> Result<Answer> {
+    let before = operator.settings.read(operator.node.inspect().election(election)).await?.found;
+    let answer = operator.node.steer().unpair(election).await?;
+    if let Some(token) = before.and_then(|it| it.terms.first()?.token).filter(|_| answer == Answer::Done) {
+        tracing::warn!(
+            "the last token was {token}; before {election:?} uses this store alone, see `hactl raise-tokens`"
+        );
+    }
+    Ok(answer)
 }
 
 async fn end(operator: &Operator, machine: &str) -> Result<Answer> {

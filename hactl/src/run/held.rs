@@ -49,7 +49,12 @@ pub(super) enum Answer {
 
 impl Held {
     /// A candidate campaigns with `priority`. Dropping the future leaves no queue entry behind.
-    pub(super) async fn acquire(node: &Coordinator, options: &Options, priority: i32) -> Result<Answer> {
+    pub(super) async fn acquire(
+        node: &Coordinator,
+        second: Option<&Coordinator>,
+        options: &Options,
+        priority: i32,
+    ) -> Result<Answer> {
         let job =
             options.schedule()?.zip(options.job_name()).map(|(schedule, name)| node.job(name, schedule));
         let (job, mut run) = (job.transpose()?, None);
@@ -58,7 +63,7 @@ impl Held {
             options.next_run().into_iter().for_each(|next| tracing::info!("{next}"));
             run = Some(job.next().await?);
         }
-        let thing = match Thing::acquire(node, options, priority).await? {
+        let thing = match Thing::acquire(node, second, options, priority).await? {
             Asked::Nothing => None,
             Asked::Busy => return Ok(Answer::Busy),
             Asked::Granted(thing) => Some(thing),
@@ -152,12 +157,13 @@ enum Asked {
 impl Thing {
     async fn acquire(
         node: &Coordinator,
+        second: Option<&Coordinator>,
         options: &Options,
         priority: i32,
     ) -> std::result::Result<Asked, Error> {
         let (note, at_once) = (note(options), options.tries());
         let thing = if let Some(name) = &options.lead {
-            let election = election(node, name, options)?.priority(priority).note(&note)?;
+            let election = election(node, second, name, options)?.priority(priority).note(&note)?;
             campaign(node, election, at_once).await?.map(Self::Leadership)
         } else if let [name] = &options.lock[..] {
             let lock = node.mutex(name)?.note(&note)?;
@@ -228,8 +234,17 @@ async fn resign(
     }
 }
 
-fn election(node: &Coordinator, name: &str, options: &Options) -> std::result::Result<Election, Error> {
-    let election = node.election(name)?.preempt(!options.no_preempt);
+fn election(
+    node: &Coordinator,
+    second: Option<&Coordinator>,
+    name: &str,
+    options: &Options,
+) -> std::result::Result<Election, Error> {
+    let election = match second {
+        Some(second) => node.election_on_two_stores(name, second)?,
+        None => node.election(name)?,
+    };
+    let election = election.preempt(!options.no_preempt);
     let election = options.address.iter().fold(election, Election::address);
     options.requires.iter().try_fold(election, |election, capability| election.requires(capability))
 }

@@ -14,6 +14,7 @@ mod term;
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
+use ha::Coordinator;
 use ha::group::{Membership, Profile};
 use ha::spi::Scope;
 use tokio::sync::watch;
@@ -90,10 +91,19 @@ pub(crate) async fn unit(
     record: &Record,
     control: &Control,
 ) -> Result<Exit> {
-    let timing = Timing::of(&daemon.node, &options.stopping)?;
-    let addresses = options.vip.iter().map(|vip| Address::new(vip, &daemon.node));
+    let Some(second) = control.unless_stopped(connect_second(daemon, options, record)).await.transpose()?
+    else {
+        return Ok(stopped(options, control, None));
+    };
+    let stores: Vec<_> = [&daemon.node].into_iter().chain(&second).collect();
+    let mut timing = Timing::of(&daemon.node, &options.stopping)?;
+    if let Some(second) = &second {
+        timing = std::cmp::min_by_key(timing, Timing::of(second, &options.stopping)?, |it| it.proven);
+    }
+    let addresses = options.vip.iter().map(|vip| Address::new(vip, &stores));
     let unit = Unit {
         daemon,
+        second: second.as_ref(),
         options,
         record,
         control,
@@ -124,10 +134,27 @@ pub(crate) async fn unit(
     exit
 }
 
+/// Connects to the second store of the election, if it has one.
+async fn connect_second(daemon: &Daemon, options: &Options, record: &Record) -> Result<Option<Coordinator>> {
+    let Some((store, election)) = options.second_store()?.zip(options.lead.as_ref()) else { return Ok(None) };
+    let second = daemon.second_stores.connect(&store, &daemon.settings).await?;
+    record.entry.follow(&daemon.node.election_on_two_stores(election, &second)?);
+    Ok(Some(second))
+}
+
+/// A command that never ran must not look like one that succeeded.
+fn stopped(options: &Options, control: &Control, ended: Option<Ended>) -> Exit {
+    let signal = control.stop_signal().filter(|_| !options.command.is_empty());
+    let without_command = signal.map_or(Exit::SUCCESS, |signal| Exit::Signal(signal.as_raw()));
+    ended.and_then(|ended| Exit::like(ended).ok()).unwrap_or(without_command)
+}
+
 /// One `hactl run`, or one `[[run]]` table.
 #[derive(Debug)]
 struct Unit<'a> {
     daemon: &'a Daemon,
+    /// The second store of the election.
+    second: Option<&'a Coordinator>,
     options: &'a Options,
     record: &'a Record,
     control: &'a Control,
@@ -215,11 +242,8 @@ impl Unit<'_> {
         }
     }
 
-    /// A command that never ran must not look like one that succeeded.
     fn stopped(&self, ended: Option<Ended>) -> Exit {
-        let signal = self.control.stop_signal().filter(|_| !self.options.command.is_empty());
-        let without_command = signal.map_or(Exit::SUCCESS, |signal| Exit::Signal(signal.as_raw()));
-        ended.and_then(|ended| Exit::like(ended).ok()).unwrap_or(without_command)
+        stopped(self.options, self.control, ended)
     }
 
     fn busy(&self) -> Result<Exit> {
@@ -244,7 +268,10 @@ impl Unit<'_> {
     async fn acquire(&self) -> Result<Answer> {
         let (options, node) = (self.options, &self.daemon.node);
         if !options.holds_something() {
-            return Held::acquire(node, options, options.priority).await;
+            return Held::acquire(node, self.second, options, options.priority).await;
+        }
+        if options.tries() {
+            self.wait_out_hold().await;
         }
         let stand = async || loop {
             until(&self.is_healthy, |healthy| *healthy).await;
@@ -255,7 +282,7 @@ impl Unit<'_> {
             tokio::select! {
                 biased;
                 () = until(&self.is_healthy, |healthy| !healthy) => {}
-                answer = Held::acquire(node, options, priority) => return answer,
+                answer = Held::acquire(node, self.second, options, priority) => return answer,
                 () = first(held_back.map(clock::sleep_until)) => {}
             }
         };
@@ -294,6 +321,21 @@ impl Unit<'_> {
             Cause::Unreachable,
             format_args!("the store did not respond within {limit:?}; see `hactl doctor`"),
         ))
+    }
+
+    /// Waits for up to a ttl while the store holds grants back. On Redis the first session after a restart
+    /// begins that hold, so a nightly `--try` would otherwise fail however much later it comes.
+    async fn wait_out_hold(&self) {
+        let node = &self.daemon.node;
+        // There `acquire` catches up.
+        if node.capabilities().expiry_needs_session || !node.health().recovering {
+            return;
+        }
+        tracing::warn!("{:?} waits: {HELD_BACK}", self.name());
+        let give_up = clock::now() + node.granted_ttl().unwrap_or_default() + Duration::from_secs(2);
+        while node.health().recovering && clock::now() < give_up {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
     }
 
     /// This node's member profile before it is ready.
@@ -347,7 +389,7 @@ impl Unit<'_> {
 }
 
 /// Whether the store answers a read. Early in an outage, the session still looks healthy.
-async fn answers(node: &ha::Coordinator) -> bool {
+async fn answers(node: &Coordinator) -> bool {
     const PATIENCE: Duration = Duration::from_secs(3);
     tokio::time::timeout(PATIENCE, node.inspect().commands()).await.is_ok_and(|read| read.is_ok())
 }

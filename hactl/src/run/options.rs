@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::net::Ipv6Addr;
+use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ use crate::command_line::CommandLine;
 use crate::failure::{Failure, Result};
 use crate::guard::Addressee;
 use crate::listen::Listen;
+use crate::second_store::SecondStore;
 use crate::settings::{duration, name, named_number};
 use crate::setup::Setup;
 use crate::vip::{self, Vip};
@@ -75,6 +77,13 @@ pub(crate) struct Options {
     /// Keeps the leadership when a candidate with a higher priority joins
     #[arg(long, requires = "lead", help_heading = "What to hold")]
     pub(super) no_preempt: bool,
+    /// Holds the election in this store too, so that the leader outlasts an outage of either; all nodes
+    /// must name the same two
+    #[arg(long, requires = "lead", value_name = "URL", help_heading = "What to hold")]
+    second_url: Option<String>,
+    /// A file with the password of the user in --second-url
+    #[arg(long, requires = "second_url", value_name = "FILE", help_heading = "What to hold")]
+    second_password_file: Option<PathBuf>,
     /// Campaigns only if HA_CAPABILITIES includes this capability
     #[arg(long, requires = "lead", value_name = "CAPABILITY", value_parser = name, help_heading = "What to hold")]
     pub(super) requires: Vec<String>,
@@ -274,6 +283,7 @@ impl Options {
         if let Some(doubt) = self.address.as_deref().and_then(doubt_about_address) {
             tracing::warn!("--address {doubt}");
         }
+        self.second_store()?;
         let hooks = self.on.iter().map(|hook| &hook.command);
         self.setup.check(self.line().iter().chain(&self.check).chain(&self.probe).chain(hooks))?;
         self.vip.iter().try_for_each(Vip::check)
@@ -283,6 +293,12 @@ impl Options {
     pub(crate) fn check_timing(&self, ttl: Duration, per_mille: u32) -> Result<()> {
         Timing::new(ttl * per_mille / 1_000, &self.stopping)?;
         if self.has_address() { vip::check_ttl(ttl, per_mille) } else { Ok(()) }
+    }
+
+    /// The URL is parsed here and not by clap, whose error would show a password.
+    pub(super) fn second_store(&self) -> Result<Option<SecondStore>> {
+        let parse = |url| SecondStore::parse(url, self.second_password_file.clone());
+        self.second_url.as_deref().map(parse).transpose()
     }
 
     pub(super) fn tries(&self) -> bool {

@@ -1,41 +1,33 @@
 //! A virtual address that is never on two hosts.
 //!
 //! The address has a lifetime that ends before the grant does, so the kernel removes it even if
-//! `hactl` is frozen or killed. But a quick restart or an operator can also free a grant early. So
-//! the holder records each lifetime in the store before it passes it to the kernel. It deletes the
-//! record after it has removed the address.
-//!
-//! A successor that finds a record waits out its lifetime, counted from when it first saw the
-//! record. A standby watches the record, so after a crash that wait is over when it gets the grant.
+//! `hactl` is frozen or killed. `record` covers a grant that is freed before its time.
 
 mod announce;
 mod kernel;
 mod link;
+mod record;
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 use std::time::Duration;
 
-use ha::spi::{Change, Entry, Stamp, Txn, WatchEvent};
-use ha::store::Entries;
-use ha::{Coordinator, ErrorKind, Token};
+use futures_util::future::join_all;
+use ha::Coordinator;
 use rustix::io::Errno;
-use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use crate::clock::{self, Instant};
-use crate::daemon::until;
+use crate::daemon::{first, until};
 use crate::failure::{Cause, Failure, Result};
 use crate::run::Supervision;
 use crate::systemd;
 use announce::Announcer;
 use kernel::Kernel;
 use link::{Changes, Link};
-
-/// The store collection that has one record for each address that may be on a host.
-const COLLECTION: &str = "hactl-addresses";
+use record::Recorder;
 
 /// The kernel checks lifetimes at most once a second. See [`lifetime`] for long ones.
 const KERNEL_LATENESS: Duration = Duration::from_millis(1_100);
@@ -110,20 +102,12 @@ impl fmt::Display for Vip {
     }
 }
 
-#[derive(Debug, Serialize, Deserialize)]
-struct Record {
-    node: String,
-    token: Token,
-    /// How long after this write the address may still be on that host.
-    lifetime_ms: u64,
-}
-
 /// The state of one virtual address, across all terms of a process.
 #[derive(Debug)]
 pub(crate) struct Address {
     vip: Vip,
-    node: String,
-    records: Entries,
+    /// One for each store.
+    records: Vec<Recorder>,
     kernel: Kernel,
     announcer: Announcer,
     changes: Changes,
@@ -135,22 +119,20 @@ pub(crate) struct Address {
     has_changes: Cell<bool>,
     /// When the lifetime in the kernel ends.
     expires: Cell<Instant>,
-    /// The latest record that this process knows, and when it first saw it.
-    seen: RefCell<Option<(Stamp, Instant)>>,
-    /// Until when our record allows the address on this host.
-    recorded_until: watch::Sender<Option<Instant>>,
     /// Whether this term has added the address in the kernel.
     is_set: watch::Sender<bool>,
-    has_warned: Cell<bool>,
+    /// Notified when a record allows the address for longer.
+    recorded: Notify,
 }
 
 impl Address {
-    pub(crate) fn new(vip: &Vip, node: &Coordinator) -> Result<Self> {
-        check_ttl(node.granted_ttl().unwrap_or_default(), node.capabilities().validity_per_mille)?;
+    pub(crate) fn new(vip: &Vip, stores: &[&Coordinator]) -> Result<Self> {
+        for node in stores {
+            check_ttl(node.granted_ttl().unwrap_or_default(), node.capabilities().validity_per_mille)?;
+        }
         Ok(Self {
             vip: vip.clone(),
-            node: node.node().to_owned(),
-            records: node.store().collection(COLLECTION)?,
+            records: stores.iter().map(|node| Recorder::new(vip, node)).collect::<Result<_>>()?,
             kernel: Kernel::open().map_err(Failure::own("open a netlink socket"))?,
             announcer: Announcer::open().map_err(Failure::own("open a packet socket"))?,
             changes: Changes::open().map_err(Failure::own("follow the state of links"))?,
@@ -158,16 +140,14 @@ impl Address {
             link_is_back: Cell::new(false),
             has_changes: Cell::new(false),
             expires: Cell::new(clock::now()),
-            seen: RefCell::new(None),
-            recorded_until: watch::Sender::new(None),
             is_set: watch::Sender::new(false),
-            has_warned: Cell::new(false),
+            recorded: Notify::new(),
         })
     }
 
     /// Watches the record and the interface, including between terms.
     pub(crate) async fn observe(&self) {
-        tokio::join!(self.observe_record(), self.observe_interface());
+        tokio::join!(join_all(self.records.iter().map(Recorder::observe)), self.observe_interface());
     }
 
     /// Keeps `is_usable` true while the link is up, or has been down for less than `patience`.
@@ -208,26 +188,6 @@ impl Address {
         }
     }
 
-    /// Records when each record first appears.
-    async fn observe_record(&self) {
-        let Ok(mut watch) = self.records.watch_entry(&self.vip.ip.to_string()) else { return };
-        while let Some(event) = watch.next().await {
-            let entry = match event {
-                WatchEvent::Snapshot { mut entries, .. } => entries.pop(),
-                WatchEvent::Changed { mut changes, .. } => match changes.pop() {
-                    Some(Change::Put(entry)) => Some(entry),
-                    _ => None,
-                },
-                // After a rollback, the same revision may denote a different record.
-                WatchEvent::Discontinuity(_) => self.seen.take().and(None),
-                _ => None,
-            };
-            if let Some(entry) = entry {
-                self.first_seen(&entry);
-            }
-        }
-    }
-
     pub(crate) async fn is_up(&self) {
         until(&self.is_set, |is_set| *is_set).await;
     }
@@ -236,26 +196,18 @@ impl Address {
     pub(crate) async fn hold(&self, supervision: &Supervision) -> Failure {
         tokio::select! {
             biased;
-            failure = self.keep_recorded(supervision) => failure,
+            failure = first(self.records.iter().map(|it| it.keep_recorded(supervision, &self.recorded))) => failure,
             failure = self.keep_set(supervision) => failure,
         }
     }
 
     /// Removes the address, then notifies the successor. If either fails, the successor waits.
     pub(crate) async fn give_up(&self, supervision: &Supervision) {
-        self.recorded_until.send_replace(None);
+        self.records.iter().for_each(Recorder::forget);
         if let Err(error) = self.remove() {
             return tracing::error!("{} stays until its lifetime expires: {error}", self.vip);
         }
-        let delete = async {
-            let entry = self.records.get(&self.vip.ip.to_string()).await?;
-            let Some(entry) = entry.filter(|entry| self.is_own(entry, supervision)) else { return Ok(()) };
-            let stamp = entry.stamp().clone();
-            self.records.store().commit(Txn::new().unchanged(stamp.clone()).delete(stamp)).await.map(drop)
-        };
-        if !matches!(tokio::time::timeout(Duration::from_secs(1), delete).await, Ok(Ok(()))) {
-            tracing::debug!("the removal of {} is not recorded", self.vip);
-        }
+        join_all(self.records.iter().map(|record| record.delete(supervision))).await;
     }
 
     fn remove(&self) -> std::io::Result<()> {
@@ -266,97 +218,19 @@ impl Address {
         Ok(())
     }
 
-    async fn keep_recorded(&self, supervision: &Supervision) -> Failure {
-        let mut own = None;
-        loop {
-            if supervision.reserved_until() > *self.recorded_until.borrow() {
-                own = match self.record(supervision, own).await {
-                    Ok(stamp) => stamp,
-                    Err(error) if error.is_transient() || error.kind() == ErrorKind::SessionLost => None,
-                    Err(error) => return Failure::from(error).at(format_args!("cannot hold {}", self.vip)),
-                };
-            }
-            tokio::time::sleep(supervision.timing.tick()).await;
-        }
-    }
-
-    /// Records the grant's current expiry, and returns the stamp. `None` means retry.
-    async fn record(
-        &self,
-        supervision: &Supervision,
-        own: Option<Stamp>,
-    ) -> std::result::Result<Option<Stamp>, ha::Error> {
-        let name = self.vip.ip.to_string();
-        let mut before = own;
-        if before.is_none()
-            && let Some(entry) = self.records.get(&name).await?
-        {
-            if !self.is_own(&entry, supervision) {
-                self.wait_out(&entry, supervision).await;
-            }
-            before = Some(entry.stamp().clone());
-        }
-        let (Some(until), Some(fence), Some(grant)) =
-            (supervision.reserved_until(), supervision.fence(), supervision.grants.first())
-        else {
-            return Ok(None);
-        };
-        let lifetime_ms = until.saturating_since(clock::now()).as_millis().try_into().unwrap_or(u64::MAX);
-        let record = Record { node: self.node.clone(), token: grant.token(), lifetime_ms };
-        let value = serde_json::to_vec(&record).unwrap_or_default();
-        let write = match before {
-            Some(stamp) => Txn::new().update(stamp, value),
-            None => Txn::new().create(self.records.key(&name)?, value),
-        };
-        // The next attempt finds a write that succeeds late. It only delays a successor.
-        let commit = self.records.store().commit(fence.guard(write));
-        let Ok(outcome) = tokio::time::timeout(supervision.timing.proven / 3, commit).await else {
-            return Ok(None);
-        };
-        let committed = outcome?.committed();
-        let stamp = committed.and_then(|mut committed| committed.stamps.pop().flatten());
-        if stamp.is_some() {
-            self.recorded_until.send_replace(Some(until));
-        }
-        Ok(stamp)
-    }
-
-    /// Waits until the address of `entry` is certain to be gone from its host.
-    async fn wait_out(&self, entry: &Entry, supervision: &Supervision) {
-        let record: Option<Record> = serde_json::from_slice(entry.value()).ok();
-        let lifetime =
-            record.as_ref().map_or(supervision.timing.proven, |it| Duration::from_millis(it.lifetime_ms));
-        // The clocks of two hosts may differ in rate by 2 %.
-        let gone = self.first_seen(entry) + lifetime + lifetime / 50;
-        let left = gone.saturating_since(clock::now());
-        if left > Duration::from_secs(1) && !self.has_warned.replace(true) {
-            let node = record.map(|record| record.node).unwrap_or_default();
-            tracing::warn!(
-                "{} may still be on {node:?}; waiting {left:.1?} for its lifetime to end",
-                self.vip.ip
-            );
-        }
-        clock::sleep_until(gone).await;
-    }
-
-    fn first_seen(&self, entry: &Entry) -> Instant {
-        let mut seen = self.seen.borrow_mut();
-        seen.take_if(|(stamp, _)| stamp.modified() != entry.stamp().modified());
-        seen.get_or_insert_with(|| (entry.stamp().clone(), clock::now())).1
-    }
-
-    fn is_own(&self, entry: &Entry, supervision: &Supervision) -> bool {
-        let token = supervision.grants.first().map(ha::Grant::token);
-        serde_json::from_slice::<Record>(entry.value())
-            .is_ok_and(|it| it.node == self.node && Some(it.token) == token)
+    /// Until when the records allow the address on this host. Each store has to have had one in this term,
+    /// which shows that a predecessor's lifetime is over. After that either will do, because a successor
+    /// reads both.
+    fn recorded_until(&self) -> Option<Instant> {
+        let each: Option<Vec<Instant>> = self.records.iter().map(Recorder::until).collect();
+        each?.into_iter().max()
     }
 
     /// Extends the lifetime, restores the address when it is missing, and announces it.
     async fn keep_set(&self, supervision: &Supervision) -> Failure {
-        let mut recorded = self.recorded_until.subscribe();
         let (mut set_until, mut announced, mut next_announcement) = (None, 0, clock::never());
         loop {
-            let until = supervision.reserved_until().min(*recorded.borrow_and_update());
+            let until = supervision.reserved_until().min(self.recorded_until());
             let link_is_back = self.link_is_back.take();
             match self.set(until, until != set_until || link_is_back) {
                 Ok(true) => (announced, next_announcement) = (0, clock::now()),
@@ -380,7 +254,7 @@ impl Address {
                 next_announcement = clock::now() + Duration::from_secs(ANNOUNCEMENTS[announced]);
                 announced = (announced + 1).min(ANNOUNCEMENTS.len() - 1);
             }
-            drop(tokio::time::timeout(supervision.timing.tick(), recorded.changed()).await);
+            drop(tokio::time::timeout(supervision.timing.tick(), self.recorded.notified()).await);
         }
     }
 
@@ -418,7 +292,7 @@ impl Address {
             return self.set(Some(until), true).map(|was_missing| was_missing || is_new);
         }
         if is_new || !was_set {
-            self.has_warned.set(false);
+            self.records.iter().for_each(Recorder::warn_again);
             tracing::info!("{} is {}", self.vip, if was_set { "put back" } else { "up" });
         }
         Ok(is_new || !was_set)

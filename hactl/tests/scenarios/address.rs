@@ -17,6 +17,7 @@ use crate::site::{Running, Site, Store, figure, now, rounds};
 
 crate::scenarios! {
     an_address_is_never_on_two_hosts_and_the_client_follows on BOTH needs ["root", "ip"],
+    an_address_outlasts_an_outage_of_one_of_two_stores on ETCD needs ["root", "ip"],
     an_address_that_was_removed_by_hand_is_put_back on FILE needs ["root", "ip"],
     an_address_that_2ca5d23_recorded_is_waited_for on FILE needs ["root", "ip"],
     what_would_harm_an_address_is_refused on FILE needs ["root", "ip", "setpriv"],
@@ -160,7 +161,7 @@ struct Network {
     client: Host,
     /// The flags for connecting to the store.
     store: String,
-    _etcd: Option<Running>,
+    etcd: Option<Running>,
 }
 
 impl Network {
@@ -196,7 +197,7 @@ impl Network {
         });
         let store =
             if etcd.is_some() { "--url etcd://192.0.2.254" } else { "--require processes" }.to_owned();
-        Self { switch, hosts: [a, b], client, store, _etcd: etcd }
+        Self { switch, hosts: [a, b], client, store, etcd }
     }
 
     fn start(&self, site: &Site, at: usize) -> Running {
@@ -291,6 +292,32 @@ fn fail_overs(site: &Site, network: &Network) {
             times,
         );
     }
+}
+
+fn an_address_outlasts_an_outage_of_one_of_two_stores(site: &Site) {
+    let mut network = Network::new(site);
+    let flags =
+        format!("--vip {V4}@eth0 --vip {V6}@eth0 --second-url local://{}", site.path("second.db").display());
+    let line = format!("hactl {} --require processes --ttl 6s run --lead e {flags}", network.store);
+    let mut leader = site.start("a", &network.hosts[0].line(&line));
+    network.wait_for_client(site, 0);
+    let _standby = site.start("b", &network.hosts[1].line(&line));
+    site.wait("b stands", || network.election(site) == (Some(0), 1));
+    network.etcd.as_mut().unwrap().signal(Signal::STOP);
+    let began = now();
+    while began.elapsed() < Duration::from_secs(15) {
+        if !network.hosts[0].has(V4.into()) {
+            ha_conformance::timed_out(format!("the address has gone:\n{}", site.read("a.log")));
+        }
+        thread::sleep(Duration::from_millis(50));
+    }
+    network.etcd.as_mut().unwrap().signal(Signal::CONT);
+    leader.signal(Signal::KILL);
+    site.wait("the address moves", || {
+        assert_eq!(network.doubled(), None, "unsafe: an address was on two hosts");
+        network.hosts[1].has(V4.into())
+    });
+    network.wait_for_client(site, 1);
 }
 
 fn an_address_that_was_removed_by_hand_is_put_back(site: &Site) {

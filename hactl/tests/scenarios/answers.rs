@@ -127,6 +127,11 @@ fn the_first_wait_of_redis_is_explained_and_doctor_does_not_lengthen_it(site: &S
     let held_back = "holds back all grants";
     assert!(warning(site, &format!("hactl {store} status")).contains(held_back));
     site.fails(&format!("hactl {store} run --job j --once-per 1h --wait 200ms -- true"), 121, held_back);
+    let fresh = store.replace("25s", "2s");
+    assert!(
+        warning(site, &format!("hactl {fresh} --namespace fresh run --lock l --try -- true"))
+            .contains(held_back)
+    );
 }
 
 fn json_that_a_worker_cannot_read_is_not_stored(site: &Site) {

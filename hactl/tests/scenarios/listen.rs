@@ -20,13 +20,13 @@ crate::scenarios! {
 }
 
 /// The port of a `hactl` that was started with `--listen 0`.
-struct Port<'a> {
+pub(crate) struct Port<'a> {
     site: &'a Site,
     address: String,
 }
 
 impl<'a> Port<'a> {
-    fn of(site: &'a Site, node: &str) -> Self {
+    pub(crate) fn of(site: &'a Site, node: &str) -> Self {
         let (log, words) = (format!("{node}.log"), "listening on http://");
         site.wait_for_text(&log, words);
         let address = site.read(&log).split_once(words).unwrap().1.lines().next().unwrap().to_owned();
@@ -41,13 +41,13 @@ impl<'a> Port<'a> {
         (answer[9..12].parse().unwrap(), answer.split_once("\r\n\r\n").unwrap().1.to_owned())
     }
 
-    fn get(&self, path: &str) -> (u16, String) {
+    pub(crate) fn get(&self, path: &str) -> (u16, String) {
         self.send(&format!("GET {path} HTTP/1.1\r\nHost: hactl\r\n\r\n"))
     }
 
     /// Waits for a response that has this status and contains `words`.
     #[track_caller]
-    fn wait_for(&self, path: &str, status: u16, words: &str) -> String {
+    pub(crate) fn wait_for(&self, path: &str, status: u16, words: &str) -> String {
         let mut answer = Default::default();
         self.site.wait(&format!("{status} with {words} at {path}"), || {
             answer = self.get(path);

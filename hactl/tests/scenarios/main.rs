@@ -44,6 +44,7 @@ mod site;
 mod surroundings;
 mod templates;
 mod two_releases;
+mod two_stores;
 mod upgrade;
 mod work_sets;
 
@@ -77,7 +78,9 @@ const SHORT: [&str; 14] = [
 ];
 
 /// The scenarios that start or administer etcd themselves.
-const ONLY_ON_ETCD: [&str; 6] = [
+const ONLY_ON_ETCD: [&str; 8] = [
+    "a_leader_outlasts_each_store_being_down",
+    "an_address_outlasts_an_outage_of_one_of_two_stores",
     "a_node_whose_renewals_fail_starts_its_command_once_in_each_session",
     "doctor_finds_each_request_that_a_proxy_breaks",
     "a_store_that_is_away_changes_no_file",
@@ -144,6 +147,7 @@ fn main() -> ExitCode {
         ("short_programs", short_programs::SCENARIOS),
         ("surroundings", surroundings::SCENARIOS),
         ("templates", templates::SCENARIOS),
+        ("two_stores", two_stores::SCENARIOS),
         ("work_sets", work_sets::SCENARIOS),
         ("keys", keys::SCENARIOS),
     ];

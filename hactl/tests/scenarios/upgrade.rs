@@ -36,6 +36,7 @@ use crate::two_releases::{
     a_released_node_keeps_its_permits_beside_a_number_that_was_set,
     a_released_node_reports_and_harms_no_history, workers_of_both_keep_the_limits_and_the_headers,
 };
+use crate::two_stores::a_released_node_is_kept_out_of_a_pair;
 
 /// The variables that name the commit of the release, and its program.
 const COMMIT: &str = "HA_TEST_RELEASE";
@@ -125,6 +126,9 @@ pub(crate) fn trials() -> Vec<Trial> {
     }
     for store in ALL_AND_POSTGRES.iter().filter(|store| !is_2ca5d23 || **store != Store::Postgres) {
         add("move", *store, Half::Odd, a_move_wins_a_race_against_starting_processes);
+    }
+    for store in ALL_AND_POSTGRES.iter().filter(|store| !is_2ca5d23 || **store != Store::Postgres) {
+        add("pair", *store, Half::Odd, a_released_node_is_kept_out_of_a_pair);
     }
     add("forgotten", Store::ZooKeeper, Half::Odd, a_node_that_zookeeper_has_forgotten_returns);
     if !has_keys {

@@ -1,0 +1,83 @@
+//! The sessions on the second stores of elections.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+use ha::{Coordinator, Scheme, StoreUrl};
+use tokio::sync::{Mutex, OnceCell};
+
+use crate::failure::{Failure, Result};
+use crate::settings::{self, Role, Settings};
+
+/// Where the second store of an election is. All other settings are those of the first.
+#[derive(Clone, Debug)]
+pub(crate) struct SecondStore {
+    url: StoreUrl,
+    password_file: Option<PathBuf>,
+}
+
+impl SecondStore {
+    pub(crate) fn parse(url: &str, password_file: Option<PathBuf>) -> Result<Self> {
+        let refuse = |reason: &dyn std::fmt::Display| {
+            Failure::usage(format_args!("cannot use --second-url: {reason}"))
+        };
+        let url = StoreUrl::parse(url).map_err(|error| refuse(&error))?;
+        if url.password().is_some() {
+            return Err(refuse(
+                &"it has a password, which `ps` shows to every user; use --second-password-file",
+            ));
+        }
+        if url.scheme() == Scheme::Memory {
+            return Err(refuse(&"no other process sees a `memory:` store"));
+        }
+        Ok(Self { url, password_file })
+    }
+
+    fn settings(&self, first: &Settings) -> Result<Settings> {
+        if first.config.url.as_ref().is_some_and(|url| url.to_string() == self.url.to_string()) {
+            return Err(Failure::usage(
+                "cannot use --second-url: it is the first store again; name another one",
+            ));
+        }
+        let mut settings = first.clone();
+        settings.config.url = Some(self.url.clone());
+        settings.config.password = None;
+        settings.config.password_file.clone_from(&self.password_file);
+        Ok(settings)
+    }
+}
+
+/// The sessions of one process, by URL. Its tasks share them, because a store admits a node name only once.
+#[derive(Clone, Debug)]
+pub(crate) struct SecondStores {
+    role: Role,
+    is_patient: bool,
+    nodes: Arc<Mutex<BTreeMap<String, Arc<OnceCell<Coordinator>>>>>,
+}
+
+impl SecondStores {
+    pub(crate) fn new(role: Role, is_patient: bool) -> Self {
+        Self { role, is_patient, nodes: Arc::default() }
+    }
+
+    pub(crate) async fn connect(&self, store: &SecondStore, first: &Settings) -> Result<Coordinator> {
+        let settings = store.settings(first)?;
+        let node = Arc::clone(self.nodes.lock().await.entry(store.url.to_string()).or_default());
+        let connect = async || {
+            if self.is_patient {
+                settings.connect_patiently(&self.role).await
+            } else {
+                Ok(settings.connect(&self.role).await?)
+            }
+        };
+        node.get_or_try_init(connect).await.cloned().map_err(|failure| failure.at("the second store"))
+    }
+
+    /// Ends all sessions.
+    pub(crate) async fn leave(&self) {
+        let nodes = self.nodes.lock().await;
+        join_all(nodes.values().filter_map(|node| node.get()).map(settings::leave)).await;
+    }
+}
