@@ -195,6 +195,9 @@ enum Seen {
     },
 }
 
+/// One of two stores has lost its records.
+const FORGOTTEN: Seen = Seen::Paired { observation: Observation::Unknown, recorded: None };
+
 /// A view, and whether its watch runs.
 #[derive(Debug, Default)]
 struct Watch {
@@ -228,6 +231,9 @@ struct State {
     newest: Revision,
     /// The same for the terms on two stores.
     newest_paired: Option<Token>,
+    /// Whether the store has shown a term on two stores, and has not shown since that they were unpaired. A
+    /// store that has lost its records then cannot tell whether that term goes on.
+    has_seen_pair: bool,
     delivered: Seen,
 }
 
@@ -240,6 +246,7 @@ impl State {
             record: None,
             newest: Revision::default(),
             newest_paired: None,
+            has_seen_pair: false,
             delivered: Seen::Unknown,
         }
     }
@@ -264,7 +271,9 @@ impl State {
             Seen::Unknown
         } else if let Some(record) = &self.record {
             match pair::see(record.view.get(&self.keys.tenure), record.view.get(&self.half)) {
+                (_, None) if record.is_live() && self.has_seen_pair => FORGOTTEN,
                 (observation, recorded) if record.is_live() && recorded >= self.newest_paired => {
+                    self.has_seen_pair = recorded.is_some();
                     self.newest_paired = recorded;
                     Seen::Paired { observation, recorded }
                 }
@@ -272,7 +281,11 @@ impl State {
             }
         } else if let Some(leader) = leader {
             self.newest = leader.created();
+            self.has_seen_pair = false;
             Seen::Leader(leader.clone())
+        } else if self.has_seen_pair && self.newest_paired.is_none() {
+            // Only a rollback clears `newest_paired`. Without one, an operator has removed the marker.
+            FORGOTTEN
         } else {
             Seen::Vacant
         };

@@ -109,7 +109,15 @@ fn judge_pair(election: &ElectionInfo, pair: &TwoStores, found: &mut Findings<'_
             let message = format!("has no failover: {} leads, but lacks its other store", leader.node);
             found.add(Cause::NoFailover, None, message);
         }
-        return false;
+        let last = election.terms.first().filter(|term| found.has_lasted(term.ended, HAND_OVER));
+        let Some((last, next)) = last.zip(election.candidates.first()) else { return false };
+        let message = format!(
+            "has no leader: {}, and {} needs the other store too; check that one",
+            end_of(last),
+            next.node
+        );
+        found.add(Cause::NoLeader, last.ended, message);
+        return true;
     };
     // A new leader announces its term a moment after it has recorded it.
     if found.has_lasted(election.terms.first().and_then(|term| term.since), HAND_OVER) {

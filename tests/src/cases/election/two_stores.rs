@@ -286,7 +286,14 @@ async fn a_store_that_comes_back_empty_gets_the_marker_and_the_fence_again(cx: C
     let term = stores.lead(&leader.reversed()).await;
     let fence = term.to_fence().to_string();
     stores.until_whole(&leader, 0).await;
+    let observer = stores.in_memory("watcher").await;
+    let mut seen = observer.election(NAME).unwrap().observe();
+    assert!(matches!(seen.next().await, Some(Observation::Leader(_))));
+    stores.cut(1, "a").await;
     assert!(stores.memory.faults().lose(cx.namespace().as_str(), cx.ttl(), |_| true) > 0);
+    sleep(cx.ttl() * 3).await;
+    assert_eq!(seen.current(), Observation::Unknown, "the emptied store denies the leader");
+    stores.heal(1, "a").await;
     stores.until_whole(&leader, 0).await;
     assert!(term.is_valid() && passes(&leader.0[1], &fence).await);
 
@@ -364,6 +371,9 @@ async fn without_a_store_preemption_waits_and_commands_need_a_confirmation(cx: C
     assert_eq!(cx.within("it is preempted", 40, term.lost()).await, LossReason::Transferred);
     drop(term);
     let term = stores.elected(waiting).await;
+    let _next = campaign(leader.election());
+    stores.until_whole(&leader, 1).await;
+    stores.cut(1, "a").await;
     stores.cut(1, "b").await;
     cx.until("it lacks a store", 20, async || info(&leader.0[0]).await.is_some_and(lacks_store)).await;
     let confirmed = leader.0[0].steer().even_without_failover();
@@ -372,6 +382,11 @@ async fn without_a_store_preemption_waits_and_commands_need_a_confirmation(cx: C
         drop(term);
     });
     assert_eq!(answer.in_time(), Answer::Done);
+    let causes = async || leader.0[0].inspect().election(NAME).await.in_time().problems;
+    let is_critical = async || {
+        causes().await.iter().any(|it| it.cause == Cause::NoLeader && it.message.contains("other store"))
+    };
+    cx.until("the lack of a leader is critical", 40, is_critical).await;
 }
 
 async fn a_process_with_one_store_or_a_third_is_kept_out(cx: Context) {
