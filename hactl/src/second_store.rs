@@ -1,6 +1,7 @@
 //! The sessions on the second stores of elections.
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -9,21 +10,24 @@ use ha::{Coordinator, Scheme, StoreUrl};
 use tokio::sync::{Mutex, OnceCell};
 
 use crate::failure::{Failure, Result};
+use crate::guard::Guard;
 use crate::settings::{self, Role, Settings};
 
 /// Where the second store of an election is. All other settings are those of the first.
 #[derive(Clone, Debug)]
 pub(crate) struct SecondStore {
     url: StoreUrl,
+    /// The URL as it was given. It has no password.
+    text: String,
     password_file: Option<PathBuf>,
 }
 
 impl SecondStore {
-    pub(crate) fn parse(url: &str, password_file: Option<PathBuf>) -> Result<Self> {
+    pub(crate) fn parse(text: &str, password_file: Option<PathBuf>) -> Result<Self> {
         let refuse = |reason: &dyn std::fmt::Display| {
             Failure::usage(format_args!("cannot use --second-url: {reason}"))
         };
-        let url = StoreUrl::parse(url).map_err(|error| refuse(&error))?;
+        let url = StoreUrl::parse(text).map_err(|error| refuse(&error))?;
         if url.password().is_some() {
             return Err(refuse(
                 &"it has a password, which `ps` shows to every user; use --second-password-file",
@@ -32,7 +36,7 @@ impl SecondStore {
         if url.scheme() == Scheme::Memory {
             return Err(refuse(&"no other process sees a `memory:` store"));
         }
-        Ok(Self { url, password_file })
+        Ok(Self { url, text: text.to_owned(), password_file })
     }
 
     fn settings(&self, first: &Settings) -> Result<Settings> {
@@ -46,6 +50,18 @@ impl SecondStore {
         settings.config.password = None;
         settings.config.password_file.clone_from(&self.password_file);
         Ok(settings)
+    }
+
+    /// The variables with which another `hactl` reaches this store.
+    fn variables(&self, node: &Coordinator, settings: &Settings) -> Vec<(OsString, OsString)> {
+        let texts = [
+            ("HA_URL", self.text.clone()),
+            ("HA_NAMESPACE", node.namespace().to_owned()),
+            ("HA_NODE", settings.machine()),
+            ("HA_TTL", format!("{}ms", settings.ttl().as_millis())),
+        ];
+        let file = self.password_file.clone().map(|file| ("HA_PASSWORD_FILE".into(), file.into()));
+        texts.into_iter().map(|(variable, text)| (variable.into(), text.into())).chain(file).collect()
     }
 }
 
@@ -62,15 +78,26 @@ impl SecondStores {
         Self { role, is_patient, nodes: Arc::default() }
     }
 
-    pub(crate) async fn connect(&self, store: &SecondStore, first: &Settings) -> Result<Coordinator> {
+    /// Calls `failed` with the error of each attempt that it retries.
+    pub(crate) async fn connect(
+        &self,
+        store: &SecondStore,
+        first: &Settings,
+        guard: &Guard,
+        failed: impl Fn(&ha::Error),
+    ) -> Result<Coordinator> {
         let settings = store.settings(first)?;
         let node = Arc::clone(self.nodes.lock().await.entry(store.url.to_string()).or_default());
-        let connect = async || {
-            if self.is_patient {
-                settings.connect_patiently(&self.role).await
+        let connect = async || -> Result<Coordinator> {
+            let node = if self.is_patient {
+                settings.connect_reporting(&self.role, failed).await?
             } else {
-                Ok(settings.connect(&self.role).await?)
+                settings.connect(&self.role).await?
+            };
+            if settings.config.crash_detection {
+                guard.report_crash_to(&settings, store.variables(&node, &settings))?;
             }
+            Ok(node)
         };
         node.get_or_try_init(connect).await.cloned().map_err(|failure| failure.at("the second store"))
     }

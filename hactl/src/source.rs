@@ -3,15 +3,18 @@
 //! A watch only reports *that* something changed. The value always comes from a new read, which
 //! fails during a store outage. So a stale or partial view is never mistaken for the current one.
 
+use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::{Mutex, PoisonError};
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use ha::election::LeaderObserver;
 use ha::group::Changes;
+use ha::inspect::ElectionInfo;
 use ha::spi::Page;
 use ha::store::Watch;
-use ha::{Coordinator, Error};
+use ha::{Coordinator, Error, ErrorKind};
 use serde_json::{Map, Value, json};
 
 use crate::output;
@@ -50,6 +53,11 @@ impl Source {
             }
             Self::Leader(name) => {
                 let election = node.inspect().election(name).await?.found;
+                if may_lead_elsewhere(name, election.as_ref()) {
+                    let error =
+                        Error::new(ErrorKind::Unavailable, "tell who leads").on(format_args!("{name:?}"));
+                    return Err(error.because("its leader may hold only the other of its two stores"));
+                }
                 let leader = election.and_then(|election| Some((election.leader?, election.address)));
                 leader
                     .map(|(it, address)| json!({ "node": it.node, "address": address, "token": it.token }))
@@ -122,6 +130,22 @@ impl Alarm {
             std::future::pending::<()>().await;
         }
     }
+}
+
+/// Whether the election `name` could have a leader that this store does not show.
+fn may_lead_elsewhere(name: &str, election: Option<&ElectionInfo>) -> bool {
+    /// The elections that this process has seen on two stores. An emptied store no longer says so.
+    static PAIRED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let mut paired = PAIRED.lock().unwrap_or_else(PoisonError::into_inner);
+    let Some(election) = election.filter(|election| !election.terms.is_empty()) else {
+        return paired.contains(name);
+    };
+    let Some(pair) = &election.two_stores else {
+        paired.remove(name);
+        return false;
+    };
+    paired.insert(name.to_owned());
+    pair.possible_leader.is_some()
 }
 
 async fn collection(node: &Coordinator, name: &str) -> Result<Map<String, Value>, Error> {

@@ -278,6 +278,25 @@ impl Guard {
         start().map_err(Failure::own("start the guard process (is /proc mounted?)"))
     }
 
+    /// Has a crash reported to a further store too. `variables` replace all settings of the first one,
+    /// because its password must not reach another server.
+    pub(crate) fn report_crash_to(
+        &self,
+        settings: &Settings,
+        variables: Vec<(OsString, OsString)>,
+    ) -> Result<()> {
+        let inherited =
+            std::env::vars_os().filter(|(variable, _)| !variable.as_encoded_bytes().starts_with(b"HA_"));
+        let reporter =
+            Reporter { flags: reporter_flags(settings), environment: inherited.chain(variables).collect() };
+        let send = || {
+            let files =
+                [protocol::memory_file(&serde_json::to_vec(&reporter)?)?, protocol::memory_file(b"")?];
+            self.0.socket.send(&Request::ReportCrash, &files.each_ref().map(AsFd::as_fd))
+        };
+        send().map(drop).map_err(Failure::own("prepare the report of a crash"))
+    }
+
     pub(crate) fn pid(&self) -> u32 {
         self.0.pid.as_raw_pid().unsigned_abs()
     }
@@ -335,12 +354,17 @@ impl Guard {
     }
 }
 
-/// Writes a [`Reporter`] with the settings of this process to a file.
-fn reporter(settings: &Settings) -> io::Result<OwnedFd> {
+fn reporter_flags(settings: &Settings) -> Vec<String> {
     // A crash report is only useful until the session expires.
     let mut flags = vec![format!("--connect-timeout={}ms", settings.ttl().as_millis())];
     flags.extend((settings.flags.log == LogForm::Json).then(|| "--log=json".to_owned()));
     flags.extend(settings.flags.quiet.then(|| "--quiet".to_owned()));
+    flags
+}
+
+/// Writes a [`Reporter`] with the settings of this process to a file.
+fn reporter(settings: &Settings) -> io::Result<OwnedFd> {
+    let flags = reporter_flags(settings);
     let overrides = settings.variables().map(|(variable, value)| (variable.into(), value));
     // `--password-file` overrides the variable, but the variable would override `HA_PASSWORD_FILE`.
     let has_file = settings.config.password_file.is_some();

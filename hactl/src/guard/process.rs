@@ -36,7 +36,8 @@ struct Keepers {
 pub(super) fn run() -> io::Result<()> {
     let children = tree::supervise(c"ha-guard")?;
     let hactl = Socket::from_parent()?;
-    let (mut keepers, mut reporter) = (Keepers::default(), None);
+    let mut keepers = Keepers::default();
+    let mut reporters: Vec<[OwnedFd; 2]> = Vec::new();
     loop {
         let is_tidy = keepers.tidy(&children);
         match hactl.receive() {
@@ -44,8 +45,10 @@ pub(super) fn run() -> io::Result<()> {
                 files.into_iter().for_each(|it| keepers.keep(id, it))
             }
             Received::Message(Request::Abandon(id), _) => keepers.abandon(id),
-            Received::Message(Request::ReportCrash, files) => reporter = files.try_into().ok(),
-            Received::Message(Request::Dismiss, _) => reporter = None,
+            Received::Message(Request::ReportCrash, files) => {
+                reporters.extend(<[OwnedFd; 2]>::try_from(files))
+            }
+            Received::Message(Request::Dismiss, _) => reporters.clear(),
             Received::Nothing => wait(&[&hactl, &children], (!is_tidy).then_some(Duration::from_millis(1))),
             Received::Closed => break,
         }
@@ -56,7 +59,7 @@ pub(super) fn run() -> io::Result<()> {
         keepers.tidy(&children);
     }
     tree::kill_all(|child, status| keepers.changed(child, status));
-    reporter.map_or(Ok(()), report_crash)
+    reporters.into_iter().try_for_each(report_crash)
 }
 
 /// Starts a process that ends the session of `hactl`. Call it only when no command is left (R13).

@@ -27,7 +27,8 @@ pub(super) enum Request {
     Keep(u64),
     /// Kills that keeper and all its descendants.
     Abandon(u64),
-    /// Starts a [`Reporter`] if `hactl` dies. The reporter and configuration are attached as files.
+    /// Starts a [`Reporter`] if `hactl` dies, one for each such request. The reporter and configuration are
+    /// attached as files.
     ReportCrash,
     /// `hactl` is about to close the socket cleanly.
     Dismiss,

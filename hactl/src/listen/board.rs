@@ -81,6 +81,8 @@ pub(crate) struct Troubles {
     pub(crate) lacks_link: bool,
     /// The required group that has no ready member.
     pub(crate) dependency: Option<String>,
+    /// What the election lacks of its two stores.
+    pub(crate) pair: Option<String>,
     /// The time and reason of the last command failure.
     pub(crate) command: Option<(Instant, String)>,
     /// The owned partitions that are backing off after a failure.
@@ -322,6 +324,10 @@ impl Task {
         } else if let Some(reason) = self.troubles.unfit() {
             (TaskState::Unfit, Some(reason))
         } else if let Some(reason) = &self.troubles.dependency {
+            (TaskState::Stalled, Some(reason))
+        } else if let Some(reason) = &self.troubles.pair
+            && self.terms.is_empty()
+        {
             (TaskState::Stalled, Some(reason))
         } else if has_just_failed && is_down {
             (TaskState::Failing, failure)

@@ -11,6 +11,7 @@ mod placement;
 mod supervision;
 mod term;
 
+use std::cell::RefCell;
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
@@ -113,6 +114,7 @@ pub(crate) async fn unit(
         is_healthy: watch::Sender::new(options.check.is_none() && !options.has_address()),
         is_serving: watch::Sender::new(false),
         is_ending: watch::Sender::new(false),
+        pair_trouble: RefCell::default(),
     };
     let Some(memberships) = control.unless_stopped(unit.join()).await.transpose()? else {
         return Ok(unit.stopped(None));
@@ -122,6 +124,7 @@ pub(crate) async fn unit(
         tokio::join!(
             unit.report_readiness(&memberships),
             health::follow(&unit),
+            unit.report_pair(),
             unit.dependencies.follow(&record.entry),
             join_all(unit.addresses.iter().map(Address::observe)),
         )
@@ -137,7 +140,15 @@ pub(crate) async fn unit(
 /// Connects to the second store of the election, if it has one.
 async fn connect_second(daemon: &Daemon, options: &Options, record: &Record) -> Result<Option<Coordinator>> {
     let Some((store, election)) = options.second_store()?.zip(options.lead.as_ref()) else { return Ok(None) };
-    let second = daemon.second_stores.connect(&store, &daemon.settings).await?;
+    let failed = |error: &ha::Error| {
+        let reason = format!("its second store is away: {error}");
+        record.entry.update(|task| {
+            task.failure = Some(reason.clone());
+            task.troubles.pair = Some(reason);
+        });
+    };
+    let second = daemon.second_stores.connect(&store, &daemon.settings, &daemon.guard, failed).await?;
+    record.entry.update(|task| task.troubles.pair = None);
     record.entry.follow(&daemon.node.election_on_two_stores(election, &second)?);
     Ok(Some(second))
 }
@@ -168,6 +179,8 @@ struct Unit<'a> {
     is_serving: watch::Sender<bool>,
     /// Ends the terms of all partitions. Unlike a stop, it lets `serve` start the task again.
     is_ending: watch::Sender<bool>,
+    /// The latest stall of an election on two stores.
+    pair_trouble: RefCell<Option<String>>,
 }
 
 impl Unit<'_> {
@@ -248,10 +261,13 @@ impl Unit<'_> {
 
     fn busy(&self) -> Result<Exit> {
         let health = self.daemon.node.health();
+        let pair_trouble = self.pair_trouble.borrow();
         let advice = if !self.addresses.iter().all(Address::has_link) && !*self.is_healthy.borrow() {
             health::complaint(self)
         } else if !*self.is_healthy.borrow() {
             "its check has not succeeded on this node"
+        } else if let Some(trouble) = &*pair_trouble {
+            trouble
         } else if health.recovering {
             HELD_BACK
         } else if health.drained && self.options.is_lasting() {
@@ -271,7 +287,7 @@ impl Unit<'_> {
             return Held::acquire(node, self.second, options, options.priority).await;
         }
         if options.tries() {
-            self.wait_out_hold().await;
+            join_all([node].into_iter().chain(self.second).map(|node| self.wait_out_hold(node))).await;
         }
         let stand = async || loop {
             until(&self.is_healthy, |healthy| *healthy).await;
@@ -310,7 +326,11 @@ impl Unit<'_> {
         // Report the grant as busy only if the store is responding.
         let has_session = node.health().session == Some(ha::Standing::Healthy) && answers(node).await;
         let is_kept_out = has_session && (!options.tries() || options.once_per.is_some());
-        if is_kept_out || !*self.is_healthy.borrow() || node.health().drained {
+        if is_kept_out
+            || self.pair_trouble.borrow().is_some()
+            || !*self.is_healthy.borrow()
+            || node.health().drained
+        {
             return Ok(Answer::Busy);
         }
         if has_session && node.health().recovering {
@@ -325,8 +345,7 @@ impl Unit<'_> {
 
     /// Waits for up to a ttl while the store holds grants back. On Redis the first session after a restart
     /// begins that hold, so a nightly `--try` would otherwise fail however much later it comes.
-    async fn wait_out_hold(&self) {
-        let node = &self.daemon.node;
+    async fn wait_out_hold(&self, node: &Coordinator) {
         // There `acquire` catches up.
         if node.capabilities().expiry_needs_session || !node.health().recovering {
             return;
@@ -335,6 +354,21 @@ impl Unit<'_> {
         let give_up = clock::now() + node.granted_ttl().unwrap_or_default() + Duration::from_secs(2);
         while node.health().recovering && clock::now() < give_up {
             tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+
+    /// Shows operators why this standby could not take over. The leader reports its own lack of a store.
+    async fn report_pair(&self) {
+        while self.second.is_some() {
+            let stalls = self.daemon.node.health().stalls;
+            let is_of_pair =
+                |it: &ha::Stall| it.name == self.name() && ["not-paired", "no-failover"].contains(&it.cause);
+            let reason = stalls.into_iter().find(is_of_pair).map(|stall| stall.message);
+            if reason != *self.pair_trouble.borrow() {
+                self.pair_trouble.replace(reason.clone());
+                self.record.entry.update(|task| task.troubles.pair = reason);
+            }
+            tokio::time::sleep(Duration::from_millis(250)).await;
         }
     }
 

@@ -283,7 +283,11 @@ impl Options {
         if let Some(doubt) = self.address.as_deref().and_then(doubt_about_address) {
             tracing::warn!("--address {doubt}");
         }
-        self.second_store()?;
+        if self.second_store()?.is_some() && self.lead.is_none() {
+            return Err(Failure::usage(
+                "only an election can use two stores; add --lead, or leave --second-url out",
+            ));
+        }
         let hooks = self.on.iter().map(|hook| &hook.command);
         self.setup.check(self.line().iter().chain(&self.check).chain(&self.probe).chain(hooks))?;
         self.vip.iter().try_for_each(Vip::check)

@@ -16,6 +16,8 @@ use crate::site::{Running, Site, Start, is_running, is_soak, rounds, text};
 crate::scenarios! {
     a_leader_outlasts_each_store_being_down on ETCD,
     no_terms_overlap_in_rounds_of_cuts_kills_and_freezes on ETCD,
+    a_crash_is_reported_to_both_stores on ETCD,
+    a_node_with_a_wrong_second_store_is_a_problem on FILE,
     a_service_is_converted_and_back on FILE,
     a_move_of_one_store_keeps_the_pair on FILE,
     tasks_of_serve_share_their_second_store on FILE,
@@ -60,6 +62,8 @@ fn a_leader_outlasts_each_store_being_down(site: &Site) {
     let port = Port::of(site, "a");
     let _standby = site.candidate("b", &format!("--second-url {}", urls[0]));
     site.wait_until_standing("b");
+    let _watches = [("first", &urls[0]), ("second", &urls[1])]
+        .map(|(log, url)| site.start(log, &format!("hactl --url {url} watch leader e")));
     let outages: [(&dyn Fn(), &dyn Fn()); 2] =
         [(&|| postgres.crash(), &|| postgres.launch()), (&|| etcd.kill(), &|| etcd.start())];
     for (away, (stop, restart)) in outages.into_iter().enumerate() {
@@ -82,6 +86,12 @@ fn a_leader_outlasts_each_store_being_down(site: &Site) {
     }
     expect_first_term(site);
     assert!(passes_in_sql(&postgres, &first.fence));
+    for watch in ["first.log", "second.log"] {
+        assert!(
+            site.read(watch).contains("a/e") && !site.lines(watch).contains(&"none".to_owned()),
+            "{watch}"
+        );
+    }
 
     leader.signal(Signal::KILL);
     let second = site.wait_for_start(1);
@@ -168,6 +178,29 @@ fn no_terms_overlap_in_rounds_of_cuts_kills_and_freezes(site: &Site) {
     }
 }
 
+fn a_crash_is_reported_to_both_stores(site: &Site) {
+    let postgres = need(Postgres::start(Postgres::OLDEST, &[]));
+    let flags = format!("--crash-detection --ttl 30s --second-url {}", postgres.url());
+    let mut leader = site.candidate("a", &flags);
+    site.wait_for_start(0);
+    leader.signal(Signal::KILL);
+    for url in [&site.url, &postgres.url()] {
+        site.wait("the report", || site.ok(&format!("hactl --url {url} crashes list")).contains("a/e"));
+    }
+}
+
+fn a_node_with_a_wrong_second_store_is_a_problem(site: &Site) {
+    site.ok(&format!("hactl run --lead e --second-url {} -- true", second_file(site)));
+    let wrong = format!("--second-url local://{}", site.path("wrong.db").display());
+    let _stranger = site.candidate("b", &wrong);
+    crate::problems::wait_for_problem(site, "stalled", "is not the one that the other is paired with");
+    site.fails(
+        &format!("hactl run --lead e {wrong} --wait 3s -- true"),
+        121,
+        "was not granted; the second store is not",
+    );
+}
+
 fn second_file(site: &Site) -> String {
     format!("local://{}", site.path("second.db").display())
 }
@@ -226,6 +259,7 @@ fn a_second_url_that_cannot_work_is_refused(site: &Site) {
     assert!(!said.contains("s3cret"), "{said}");
     site.fails(&run(&site.url), 125, "it is the first store again");
     site.fails(&run("memory:"), 125, "no other process sees");
+    site.fails(&run(&second_file(site)).replace("--lead", "--lock"), 125, "only an election");
 }
 
 /// `a` runs a release that knows no second store.
