@@ -11,7 +11,7 @@ use crate::{command, conda, deb, markdown};
 const MDBOOK: &str = "0.5.2";
 
 /// The files and folders in `docs` that are not part of the manual.
-const EXCLUDED: [&str; 3] = ["adr", "book.toml", "samples"];
+const EXCLUDED: [&str; 5] = ["adr", "architecture.md", "book.toml", "contributing", "samples"];
 
 pub(crate) fn build(workspace: &Workspace) -> Result<(), Failure> {
     let (mut mdbook, folder) =

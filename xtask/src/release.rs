@@ -1,6 +1,6 @@
 //! `cargo xtask release`: the checks before a release, and with `--publish` the release itself.
 //!
-//! `docs/releasing.md` describes it for maintainers.
+//! `docs/contributing/releasing.md` describes it for maintainers.
 
 use std::fs;
 use std::path::Path;

@@ -20,8 +20,8 @@ const PROSE: [&str; 8] = [
     "SECURITY.md",
     "docs/adr",
     "docs/architecture.md",
+    "docs/contributing/testing.md",
     "docs/performance.md",
-    "docs/testing.md",
     LISTING,
 ];
 
@@ -79,7 +79,8 @@ mod tests {
 
     #[test]
     fn a_page_that_no_test_reads_concerns_only_tidy() {
-        assert!(reads("tidy", "docs/testing.md") && !reads("test-units", "docs/testing.md"));
+        let page = "docs/contributing/testing.md";
+        assert!(reads("tidy", page) && !reads("test-units", page));
         assert!(reads("test-units", "README.md") && reads("api", LISTING));
     }
 }

@@ -1,12 +1,13 @@
-//! Checks that each relative link points to an existing file and heading, that each page of the
-//! manual is in its table of contents and each decision record in their index, and that each page
-//! mentioned in a source file exists.
+//! Checks that each relative link points to an existing file and heading, that each page in `docs`
+//! is in its index, and that each page mentioned in a source file exists. The manual, the decision
+//! records and the contributors' pages each have an index.
 
 use super::{File, Problem, Tree};
 use crate::markdown;
 
 const SUMMARY: &str = "docs/SUMMARY.md";
 const RECORD_INDEX: &str = "docs/adr/README.md";
+const CONTRIBUTING: &str = "CONTRIBUTING.md";
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
@@ -19,6 +20,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     }
     problems.extend(unlisted_pages(tree, SUMMARY));
     problems.extend(unlisted_pages(tree, RECORD_INDEX));
+    problems.extend(unlisted_pages(tree, CONTRIBUTING));
     problems
 }
 
@@ -33,7 +35,13 @@ fn unlisted_pages(tree: &Tree, index: &str) -> Vec<Problem> {
 }
 
 fn index_of(page: &File) -> &'static str {
-    if page.path.starts_with("docs/adr/") { RECORD_INDEX } else { SUMMARY }
+    if page.path.starts_with("docs/adr/") {
+        RECORD_INDEX
+    } else if page.path.starts_with("docs/contributing/") || page.path == "docs/architecture.md" {
+        CONTRIBUTING
+    } else {
+        SUMMARY
+    }
 }
 
 fn dead_links(tree: &Tree, page: &File) -> Vec<Problem> {
@@ -100,6 +108,18 @@ mod tests {
             ("docs/adr/2.md", "# Not listed"),
         ]);
         let expected = ["docs/adr/2.md: is not in docs/adr/README.md"];
+        assert_eq!(Vec::from_iter(check(&tree).iter().map(ToString::to_string)), expected);
+    }
+
+    #[test]
+    fn a_page_for_contributors_must_be_listed_in_contributing() {
+        let tree = Tree::of(&[
+            (SUMMARY, "# Summary"),
+            (CONTRIBUTING, "[Architecture](docs/architecture.md)"),
+            ("docs/architecture.md", "# Listed"),
+            ("docs/contributing/a.md", "# Not listed"),
+        ]);
+        let expected = ["docs/contributing/a.md: is not in CONTRIBUTING.md"];
         assert_eq!(Vec::from_iter(check(&tree).iter().map(ToString::to_string)), expected);
     }
 }
