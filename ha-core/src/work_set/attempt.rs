@@ -111,7 +111,7 @@ impl<T> Attempt<T> {
     }
 
     /// The span in which the handler's future runs. It is not yet entered when the handler is
-    /// called, so the handler can still give it a parent (`docs/guides/work-sets.md`).
+    /// called, so the handler can still give it a parent (`docs/guides/work-sets/tracing.md`).
     #[must_use]
     pub fn span(&self) -> &Span {
         &self.span
@@ -128,7 +128,7 @@ impl<T> Attempt<T> {
     ///
     /// Several calls add up, and a [delay](Item::after) counts from its call.
     /// See [`Claim::complete_and_add`](super::Claim::complete_and_add) for
-    /// the guarantee, and the guide for an example (`docs/guides/work-sets.md`).
+    /// the guarantee, and the guide for an example (`docs/guides/work-sets/workflows.md`).
     ///
     /// # Errors
     /// `TooLarge` or `InvalidInput`, as in `complete_and_add`. `Closed` once the handler has ended.

@@ -220,7 +220,7 @@ impl<T> WorkSet<T> {
     /// have room for. Default: 0.
     ///
     /// Use it for handlers that take less time than a request to the store. It weakens ordering and
-    /// fairness: see Prefetching (`docs/guides/work-sets.md`).
+    /// fairness: see Prefetching (`docs/guides/work-sets/throughput.md`).
     #[must_use]
     pub fn prefetch(mut self, items: usize) -> Self {
         self.policy.prefetch = items;
@@ -341,7 +341,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// The result can be shorter than `limit` though more items are ready; then ask again. That
     /// happens if the rest does not fit into the request, or if another worker is about to take it.
-    /// A call takes one suspect (`docs/guides/work-sets.md`) at most.
+    /// A call takes one suspect (`docs/guides/work-sets/dead-letters.md`) at most.
     ///
     /// # Errors
     /// * `Unavailable`, or `Recovering` while the store holds back grants. Nothing was claimed.
