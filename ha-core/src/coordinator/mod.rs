@@ -281,7 +281,7 @@ impl Coordinator {
     }
 
     /// Publishes the state of this process's own tasks for operators, as `hactl` does for its
-    /// commands. An unhealthy task is reported as a problem (`docs/operating/monitoring.md`).
+    /// commands. An unhealthy task is reported as a problem (`docs/reference/problems.md`).
     /// Returns when a shutdown begins.
     ///
     /// Each item of `changes` lists all tasks. The latest item applies, even after the stream has

@@ -346,7 +346,7 @@ impl Inspector {
     }
 
     /// The [backlogs](Self::backlog) of all work-sets and the state of all jobs, for
-    /// alerts (`docs/operating/monitoring.md`).
+    /// alerts (`docs/reference/metrics.md`).
     ///
     /// ```
     /// # use ha_core as ha;
@@ -394,7 +394,7 @@ impl Inspector {
         recording::run(&self.shared, recording::Source::WorkSetsAndJobs, interval).await
     }
 
-    /// All problems (`docs/operating/monitoring.md`) of the namespace, the worst first.
+    /// All problems (`docs/reference/problems.md`) of the namespace, the worst first.
     ///
     /// It reads every node and every recipe, so it takes a request for each lock.
     ///

@@ -1,7 +1,7 @@
 //! The rules that find the problems in a report. They do no I/O.
 //!
 //! The console, `hactl status` and the metrics all get their problems from here.
-//! `docs/operating/monitoring.md` lists the rules for users.
+//! `docs/reference/problems.md` lists the rules for users.
 
 use std::time::Duration;
 
