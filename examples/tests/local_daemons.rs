@@ -699,7 +699,7 @@ async fn static_strategies_place_sensors_as_told_and_leave_those_of_a_dead_box_a
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "a benchmark; examples/README.md says how to run it"]
+#[ignore = "a benchmark; examples/daemons/README.md says how to run it"]
 #[expect(clippy::print_stdout, reason = "a benchmark talks to its reader")]
 async fn benchmark() {
     let fill = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < $1)
