@@ -94,7 +94,7 @@ cargo xtask <command>
   bench move [store]  moves a million items from a file to `postgres` and to `redis`
   bench round-trips   counts the sequential round trips of short hactl commands
   bench python outages
-                      the table of outages of docs/guides/migrating.md
+                      the comparison of outages in docs/guides/migrating.md
   bench peers report  writes the tables and the chart of docs/performance.md from the last three runs
   package             packs the crates, and runs the program of the README from the packages alone
   deb [--profile name | --binary file]
