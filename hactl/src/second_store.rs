@@ -40,7 +40,7 @@ impl SecondStore {
     }
 
     fn settings(&self, first: &Settings) -> Result<Settings> {
-        if first.config.url.as_ref().is_some_and(|url| url.to_string() == self.url.to_string()) {
+        if first.config.url.as_ref().is_some_and(|url| place(url) == place(&self.url)) {
             return Err(Failure::usage(
                 "cannot use --second-url: it is the first store again; name another one",
             ));
@@ -65,12 +65,19 @@ impl SecondStore {
     }
 }
 
+/// The text of a URL, and the options whose values that text hides.
+type Place = (String, BTreeMap<String, String>);
+
+fn place(url: &StoreUrl) -> Place {
+    (url.to_string(), url.options().map(|(key, value)| (key.to_owned(), value.to_owned())).collect())
+}
+
 /// The sessions of one process, by URL. Its tasks share them, because a store admits a node name only once.
 #[derive(Clone, Debug)]
 pub(crate) struct SecondStores {
     role: Role,
     is_patient: bool,
-    nodes: Arc<Mutex<BTreeMap<String, Arc<OnceCell<Coordinator>>>>>,
+    nodes: Arc<Mutex<BTreeMap<Place, Arc<OnceCell<Coordinator>>>>>,
 }
 
 impl SecondStores {
@@ -87,7 +94,7 @@ impl SecondStores {
         failed: impl Fn(&ha::Error),
     ) -> Result<Coordinator> {
         let settings = store.settings(first)?;
-        let node = Arc::clone(self.nodes.lock().await.entry(store.url.to_string()).or_default());
+        let node = Arc::clone(self.nodes.lock().await.entry(place(&store.url)).or_default());
         let connect = async || -> Result<Coordinator> {
             let node = if self.is_patient {
                 settings.connect_reporting(&self.role, failed).await?
@@ -106,5 +113,17 @@ impl SecondStores {
     pub(crate) async fn leave(&self) {
         let nodes = self.nodes.lock().await;
         join_all(nodes.values().filter_map(|node| node.get()).map(settings::leave)).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn urls_that_differ_only_in_an_option_are_two_stores() {
+        let place = |host: &str| place(&StoreUrl::parse(&format!("postgres:///app?host={host}")).unwrap());
+        assert_ne!(place("/run/a"), place("/run/b"));
+        assert_eq!(place("/run/a"), place("/run/a"));
     }
 }
