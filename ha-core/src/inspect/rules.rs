@@ -105,7 +105,9 @@ fn judge_pair(election: &ElectionInfo, pair: &TwoStores, found: &mut Findings<'_
         );
     }
     let Some(node) = &pair.possible_leader else {
-        if let Some(leader) = election.leader.as_ref().filter(|_| !pair.can_fail_over) {
+        if !pair.can_fail_over
+            && let Some(leader) = &election.leader
+        {
             let message = format!("has no failover: {} leads, but lacks its other store", leader.node);
             found.add(Cause::NoFailover, None, message);
         }

@@ -83,12 +83,12 @@ impl Both {
 
 fn combine(stores: &[Numbered; 2], newest: Option<Token>) -> Observation {
     let current = || stores.iter().filter(|store| store.recorded == newest).map(|store| &store.observation);
-    // Before the stores are paired, one of them may have a leader of its own.
     let has_ended = newest.is_some() && current().any(|seen| *seen == Observation::Vacant);
-    let own_leader = stores.iter().filter(|store| store.recorded.is_none()).map(|store| &store.observation);
+    // Before the stores are paired, one of them may have a leader of its own.
+    let mut unpaired = stores.iter().filter(|store| store.recorded.is_none()).map(|store| &store.observation);
     let is_leader = |seen: &&Observation| matches!(seen, Observation::Leader(it) if Some(it.term) >= newest);
-    let leader = current().filter(|_| !has_ended).chain(own_leader).find(is_leader);
-    match leader {
+    let of_pair = if has_ended { None } else { current().find(is_leader) };
+    match of_pair.or_else(|| unpaired.find(is_leader)) {
         Some(leader) => leader.clone(),
         None if has_ended || stores.iter().all(|store| store.is_live) => Observation::Vacant,
         None => Observation::Unknown,

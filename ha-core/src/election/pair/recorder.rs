@@ -292,7 +292,7 @@ impl Recorder {
             return None;
         }
         let mut txn = put(Txn::new(), &self.keys.tenure, old_entry, encode(tenure));
-        if let Some(key) = self.keys.history.as_ref().filter(|_| !is_recorded) {
+        if !is_recorded && let Some(key) = &self.keys.history {
             let old = views[RECORD].get(key);
             let since = tenure.since.unwrap_or_default();
             txn = put(

@@ -368,9 +368,11 @@ impl State {
     }
 
     fn check_markers(&mut self, out: &mut Outputs) {
+        if !matches!(self.phase, Phase::Standby | Phase::Recording(_)) {
+            return;
+        }
         let [first, second] = &self.stores;
-        let is_standby = matches!(self.phase, Phase::Standby | Phase::Recording(_));
-        let Some((first, second)) = first.sight().zip(second.sight()).filter(|_| is_standby) else { return };
+        let Some((first, second)) = first.sight().zip(second.sight()) else { return };
         self.verdict = Some(self.pairing.judge([&first.occupant, &second.occupant]));
         if let Some(Verdict::Foreign(reason)) = self.verdict {
             let name = self.name.clone();

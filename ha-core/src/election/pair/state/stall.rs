@@ -31,7 +31,7 @@ impl Trouble {
 
 impl State {
     pub(super) fn check_trouble(&mut self, now: Instant, out: &mut Outputs) {
-        let stall = self.stall().filter(|_| !planted(Bug::NoFailoverUnreported));
+        let stall = if planted(Bug::NoFailoverUnreported) { None } else { self.stall() };
         let Trouble { report_at, reported } = &mut self.trouble;
         if stall.is_some() && reported.is_none() && now < *report_at.get_or_insert(now + GRACE) {
             return;

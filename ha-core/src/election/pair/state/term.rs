@@ -124,7 +124,7 @@ impl State {
         let leadership = self.last_leadership + 1;
         let stored = sights.iter().filter_map(|sight| sight.tenure.as_ref());
         let last = stored.max_by_key(|tenure| (token_of(tenure), tenure.ending.is_some(), tenure.since));
-        let recorded = last.and_then(token_of).filter(|_| !planted(Bug::TokenOfHalves));
+        let recorded = if planted(Bug::TokenOfHalves) { None } else { last.and_then(token_of) };
         // The token of a half exceeds those of the terms that its store has had alone.
         let halves = self.stores.iter().filter_map(Store::grant).map(Grant::token);
         let token = halves.chain(recorded.map(|token| Token::new(token.as_u64().saturating_add(1)))).max();
