@@ -82,7 +82,11 @@ class Election(Acquirable["Term[M]", M]):
     """
 
     def __init__(
-        self, parent: Handle[M], name: str, candidacy: dict[str, object], second: _native.Node | None = None
+        self,
+        parent: Handle[M],
+        name: str,
+        candidacy: dict[str, object],
+        second: _native.Node | None = None,
     ) -> None:
         super().__init__(parent, f"election {name!r}")
         self._election = _native.Election(self._node, second, name, candidacy)

@@ -300,8 +300,8 @@ class Node(Handle[M]):
             heartbeat: Ends a term in which `Term.feed` was not called for this long, so that a hung
                 leader is replaced. A standby feeds nothing. The node campaigns again once the term
                 is fed or released.
-            second_store: A node of the same name on another store. The leader then outlasts an outage
-                of either store, and a failover needs both. All nodes must name the same two.
+            second_store: A node of the same name on another store. The leader then outlasts an
+                outage of either store, and a failover needs both. All must name the same two.
         """
         if second_store is not None and not isinstance(second_store, Node):
             raise TypeError("second_store is a node that `hatk.connect` has opened, not a URL")

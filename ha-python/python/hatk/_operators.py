@@ -143,7 +143,9 @@ class Steering(Handle[M]):
     may still have its effect.
     """
 
-    def __init__(self, parent: Handle[M], timeout: Duration, without_failover: bool = False) -> None:
+    def __init__(
+        self, parent: Handle[M], timeout: Duration, without_failover: bool = False
+    ) -> None:
         super().__init__(parent, "a command")
         self._steer = _native.Steer(self._node, span(timeout), without_failover)
 
