@@ -259,6 +259,17 @@ impl StoreUrl {
     }
 }
 
+/// Passwords are compared too. Sources of changing passwords are equal if one is a clone of the other.
+impl PartialEq for StoreUrl {
+    fn eq(&self, other: &Self) -> bool {
+        let Self { scheme: _, rule, user, password, source, hosts, path, options } = self;
+        (rule.name, user, password, source) == (other.rule.name, &other.user, &other.password, &other.source)
+            && (hosts, path, options) == (&other.hosts, &other.path, &other.options)
+    }
+}
+
+impl Eq for StoreUrl {}
+
 impl FromStr for StoreUrl {
     type Err = Error;
 
@@ -329,7 +340,7 @@ impl fmt::Debug for StoreUrl {
 }
 
 /// A text that must not reach a log: `Display` and `Debug` show `***`.
-#[derive(Clone)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Secret(String);
 
 impl Secret {

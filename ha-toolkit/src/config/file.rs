@@ -38,6 +38,12 @@ impl<'de> Visitor<'de> for Fields {
         let mut config = Config::default();
         let (mut seen, mut has_password) = (Vec::new(), false);
         while let Some(key) = map.next_key::<String>()? {
+            if key == "redacted" {
+                return Err(M::Error::custom(
+                    "`redacted`: these settings were written without their secrets; restore the `url` and \
+                     the `password`, and remove this field",
+                ));
+            }
             let Some(field) = FIELDS.iter().copied().find(|field| *field == key) else {
                 return Err(M::Error::unknown_field(&key, FIELDS));
             };

@@ -5,6 +5,7 @@
 
 mod file;
 mod flags;
+mod shown;
 
 use std::env::VarError;
 use std::fmt;

@@ -78,6 +78,18 @@ enum Kind {
     Changing(Arc<Supplier>),
 }
 
+impl PartialEq for PasswordSource {
+    fn eq(&self, other: &Self) -> bool {
+        match (&self.0, &other.0) {
+            (Kind::Fixed(one), Kind::Fixed(other)) => one == other,
+            (Kind::Changing(one), Kind::Changing(other)) => Arc::ptr_eq(one, other),
+            _ => false,
+        }
+    }
+}
+
+impl Eq for PasswordSource {}
+
 // A URL has these traits. A panic of the function is caught, and leaves the state intact.
 impl UnwindSafe for PasswordSource {}
 impl RefUnwindSafe for PasswordSource {}
