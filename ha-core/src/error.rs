@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::fmt;
+use std::sync::Arc;
 
 use crate::lineage::Lineage;
 use crate::time::Instant;
@@ -23,8 +24,10 @@ use crate::visible::Visible;
 ///
 /// Names and server messages in the text are [shortened and escaped](crate::spi::Visible), so that
 /// they are safe to log.
+#[derive(Clone)]
 pub struct Error(Box<Inner>);
 
+#[derive(Clone)]
 struct Inner {
     kind: ErrorKind,
     effect: Effect,
@@ -34,7 +37,7 @@ struct Inner {
     until: Option<Instant>,
     lineage: Option<Lineage>,
     is_store_full: bool,
-    source: Option<Box<dyn std::error::Error + Send + Sync>>,
+    source: Option<Arc<dyn std::error::Error + Send + Sync>>,
 }
 
 /// The class of an [`Error`], for decisions in code.
@@ -151,7 +154,7 @@ impl Error {
     /// Attaches the native error as the source.
     #[must_use]
     pub fn with_source(mut self, source: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
-        self.0.source = Some(source.into());
+        self.0.source = Some(Arc::from(source.into()));
         self
     }
 

@@ -105,6 +105,12 @@ impl From<Failure> for Box<dyn std::error::Error + Send + Sync> {
     }
 }
 
+impl From<Failure> for Box<dyn std::error::Error> {
+    fn from(failure: Failure) -> Self {
+        Box::new(Boxed(failure))
+    }
+}
+
 /// Returns the message of `error`, followed by those of its [causes](std::error::Error::source).
 ///
 /// Many errors say little by themselves: a failed query of `tokio-postgres` shows as "db error". A

@@ -18,7 +18,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{self, Poll};
 
-use futures_core::Stream;
+use futures_core::{FusedStream, Stream};
 use futures_util::stream::unfold;
 
 use super::grace::Grace;
@@ -86,6 +86,12 @@ impl Stream for Changes {
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<Change>> {
         self.feed.poll(cx)
+    }
+}
+
+impl FusedStream for Changes {
+    fn is_terminated(&self) -> bool {
+        self.feed.has_ended()
     }
 }
 

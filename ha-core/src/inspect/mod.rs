@@ -27,9 +27,11 @@ pub use crate::report::{
     AsOf, Cause, EntryInfo, Holder, Paged, Problem, ProcessInfo, Report, Severity, TaskInfo, TaskState,
 };
 pub use crate::session::Kind;
+pub use crate::session::commands::Command;
 pub use crate::session::crashes::{Crash, Neighbour};
 pub use crate::slots::report::SlotsInfo;
 pub use crate::spi::StoreCondition;
+pub use crate::store::Watch;
 pub use crate::time::Timestamp;
 pub use crate::work_set::backlog::Backlog;
 pub use crate::work_set::dead_letters::DeadLetters;
@@ -43,9 +45,7 @@ use crate::names::{Collection, Name};
 use crate::report::Reading;
 use crate::runtime::Feed;
 use crate::session::Shared;
-use crate::session::commands::Command;
 use crate::spi::{CollectionPage, Order, Page};
-use crate::store::Watch;
 use crate::work_set::DeadLetterFilter;
 use crate::{election, group, job, lock, partition, slots, work_set};
 use rules::Judged;

@@ -69,7 +69,7 @@ const GIVING_WAY: Duration = Duration::from_millis(250);
 /// use ha::work_set::WorkSet;
 ///
 /// async fn request_report(reports: WorkSet<()>, run: Occurrence) -> Result<(), Failure> {
-///     let _ = reports.add(&format!("report-{}", run.due()), &()).await?;
+///     reports.add(&format!("report-{}", run.due()), &()).await?;
 ///     Ok(())
 /// }
 ///

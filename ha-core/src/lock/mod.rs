@@ -59,3 +59,5 @@ pub use lock_all::{LockAll, LockAllGuard};
 pub use mutex::{Mutex, MutexGuard};
 pub use rw_lock::{ReadGuard, RwLock, WriteGuard};
 pub use semaphore::{Semaphore, SemaphoreGuard};
+
+pub use crate::spi::Txn;

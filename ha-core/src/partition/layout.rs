@@ -16,7 +16,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{self, Poll};
 
-use futures_core::Stream;
+use futures_core::{FusedStream, Stream};
 use futures_util::stream::unfold;
 
 use super::record::{Assigned, Budget, Keys, Numbered, Scheme, decode_plan};
@@ -235,6 +235,12 @@ impl Stream for Layouts {
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<Layout>> {
         self.feed.poll(cx)
+    }
+}
+
+impl FusedStream for Layouts {
+    fn is_terminated(&self) -> bool {
+        self.feed.has_ended()
     }
 }
 

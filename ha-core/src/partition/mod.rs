@@ -56,7 +56,8 @@ pub(crate) use record::{KIND, PLAN, STORED};
 
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
-use crate::group::{Group, Member, Presence, Profile};
+pub use crate::group::{Group, Member, Membership};
+use crate::group::{Presence, Profile};
 use crate::log;
 use crate::names::Name;
 use crate::report::Reading;

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use futures_core::Stream;
+use futures_core::{FusedStream, Stream};
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
@@ -41,6 +41,7 @@ pub struct Ownership {
     /// The wait for the next partition. The mutex only makes the ownership `Sync`; it is never
     /// locked.
     waiting: Mutex<Option<BoxFuture<'static, Option<OwnedPartition>>>>,
+    has_ended: bool,
 }
 
 impl Ownership {
@@ -50,7 +51,14 @@ impl Ownership {
         membership: Membership,
         stop: CancellationToken,
     ) -> Self {
-        Self { engine, scheme, membership: Some(membership), stop, waiting: Mutex::default() }
+        Self {
+            engine,
+            scheme,
+            membership: Some(membership),
+            stop,
+            waiting: Mutex::default(),
+            has_ended: false,
+        }
     }
 
     /// Waits for the next partition that this process owns. Returns `None` once the coordinator is
@@ -147,7 +155,14 @@ impl Stream for Ownership {
             stored.get_or_insert_with(|| Box::pin(async move { engine.callers.take(engine.shared()).await }));
         let taken = std::task::ready!(waiting.as_mut().poll(cx));
         *stored = None;
+        self.has_ended = taken.is_none();
         Poll::Ready(taken)
+    }
+}
+
+impl FusedStream for Ownership {
+    fn is_terminated(&self) -> bool {
+        self.has_ended
     }
 }
 

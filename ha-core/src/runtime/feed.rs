@@ -8,10 +8,11 @@ use futures_core::Stream;
 use futures_core::stream::BoxStream;
 
 use super::ForkGuard;
+use crate::sync::lock;
 
 /// A boxed stream that is `Sync` and `Unpin`. It can be polled after its end, and ends in a fork.
 pub(crate) struct Feed<T> {
-    /// `None` after the end. The mutex only makes the feed `Sync`; it is never locked.
+    /// `None` after the end. The mutex only makes the feed `Sync`.
     stream: Mutex<Option<BoxStream<'static, T>>>,
     home: ForkGuard,
 }
@@ -24,6 +25,10 @@ impl<T> Feed<T> {
     /// Waits for the next item. The wait lives in the feed, so a dropped future loses nothing.
     pub(crate) async fn next(&mut self) -> Option<T> {
         std::future::poll_fn(|cx| self.poll(cx)).await
+    }
+
+    pub(crate) fn has_ended(&self) -> bool {
+        self.home.is_forked() || lock(&self.stream).is_none()
     }
 
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Option<T>> {

@@ -21,7 +21,8 @@ use crate::error::{Error, ErrorKind};
 use crate::failure::Failure;
 use crate::names::Name;
 use crate::note::Note;
-use crate::report::{Holder, Reading};
+pub use crate::report::Holder;
+use crate::report::Reading;
 use crate::session::{Grant, LossReason, Shared, closed};
 use driver::SlotCallers;
 use state::{ACQUIRE, Request, State, Want};
@@ -156,7 +157,8 @@ impl Slots {
         taken.ok_or_else(|| closed(ACQUIRE, self.name()))
     }
 
-    /// Takes a slot if one is free. Otherwise returns `None` at once.
+    /// Takes a slot if one is free. Otherwise returns `None` at once. It decides by a watch, so it can
+    /// miss a slot that was released just now.
     ///
     /// # Errors
     /// * `Unavailable` while the backend cannot be reached.

@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-use futures_core::Stream;
+use futures_core::{FusedStream, Stream};
 use serde::de::DeserializeOwned;
 
 use super::{Document, Documents, Watch};
@@ -78,6 +78,12 @@ impl<T: DeserializeOwned> Stream for Follow<T> {
             }
         }
         Poll::Ready(None)
+    }
+}
+
+impl<T: DeserializeOwned> FusedStream for Follow<T> {
+    fn is_terminated(&self) -> bool {
+        self.watch.is_terminated()
     }
 }
 

@@ -73,10 +73,11 @@ pub use entries::{Entries, Written};
 pub use follow::Follow;
 pub use watch::Watch;
 
-pub use crate::spi::{Entry, Outcome, Page, Stamp, Txn};
+pub use crate::names::{Collection, Key};
+pub use crate::spi::{Change, Entry, Listing, Outcome, Page, Stamp, Txn, WatchEvent};
 
 use crate::error::{Error, ErrorKind};
-use crate::names::{Collection, Name};
+use crate::names::Name;
 use crate::session::{Client, Shared};
 use crate::spi::Operation;
 use crate::stored::{Age, Declaration, Rule, collections};

@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{self, Poll, Waker};
 
-use futures_core::Stream;
+use futures_core::{FusedStream, Stream};
 
 use super::buffer::Buffer;
 use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
@@ -35,12 +35,14 @@ use crate::time::Instant;
 /// gives no right to act, so guard a write that depends on it with the entry's stamp.
 pub struct Watch {
     engine: Arc<Engine<State>>,
+    has_ended: bool,
 }
 
 impl Watch {
     pub(crate) fn open(shared: &Arc<Shared>, target: WatchTarget) -> Self {
         Self {
             engine: Engine::start(shared, "store", Name::internal("store"), State(target), Mutex::default()),
+            has_ended: false,
         }
     }
 
@@ -49,7 +51,7 @@ impl Watch {
     /// # Cancel safety
     /// Nothing is lost when the future is dropped.
     pub async fn next(&mut self) -> Option<WatchEvent> {
-        poll_fn(|cx| self.poll(cx)).await
+        poll_fn(|cx| Pin::new(&mut *self).poll_next(cx)).await
     }
 
     fn poll(&self, cx: &task::Context<'_>) -> Poll<Option<WatchEvent>> {
@@ -74,8 +76,16 @@ impl Watch {
 impl Stream for Watch {
     type Item = WatchEvent;
 
-    fn poll_next(self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<WatchEvent>> {
-        self.poll(cx)
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<WatchEvent>> {
+        let polled = self.poll(cx);
+        self.has_ended = matches!(polled, Poll::Ready(None));
+        polled
+    }
+}
+
+impl FusedStream for Watch {
+    fn is_terminated(&self) -> bool {
+        self.has_ended
     }
 }
 

@@ -189,7 +189,6 @@ impl Postponed {
 
 /// The result of [`WorkSet::cancel`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[must_use = "an item that has ended is not cancelled"]
 #[non_exhaustive]
 pub enum Cancelled {
     /// The item waited, and is cancelled.

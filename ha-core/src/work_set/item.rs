@@ -115,7 +115,6 @@ impl<T: Serialize> Item<T> {
 
 /// The result of adding an item.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[must_use = "an item that already exists is not changed"]
 #[non_exhaustive]
 pub enum Added {
     /// The item is new.

@@ -114,7 +114,7 @@ use state::{Ending, Limits, Request, State, Successors, Verdict, Want};
 /// use ha::work_set::{Attempt, WorkSet};
 ///
 /// async fn confirm(mails: WorkSet<String>, order: Attempt<u32>) -> Result<(), Failure> {
-///     let _ = mails.add(order.id(), &format!("order {} is confirmed", order.item())).await?;
+///     mails.add(order.id(), &format!("order {} is confirmed", order.item())).await?;
 ///     Ok(())
 /// }
 ///
@@ -122,7 +122,7 @@ use state::{Ending, Limits, Request, State, Successors, Verdict, Want};
 /// # async fn main() -> Result<(), ha::Error> {
 /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
 /// let (orders, mails) = (node.work_set("orders")?, node.work_set("mails")?);
-/// # let _ = orders.add("o-1", &1).await?;
+/// # orders.add("o-1", &1).await?;
 /// let worker = orders.run_with(10, mails.clone(), confirm);
 /// # let stop = async { orders.wait_drained().await?; assert_eq!(mails.stats().await?.ready, 1); node.shutdown(Duration::from_secs(5)).await };
 /// # let worker = async { tokio::try_join!(worker, stop) };

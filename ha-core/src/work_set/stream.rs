@@ -8,6 +8,7 @@ use std::sync::{Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use futures_core::FusedStream;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{Stream, StreamExt};
 use serde::de::DeserializeOwned;
@@ -130,6 +131,12 @@ impl<T: DeserializeOwned> Stream for Claims<T> {
         let claim = ready!(self.poll_claim(cx));
         self.has_failed = claim.is_err();
         Poll::Ready(Some(claim))
+    }
+}
+
+impl<T: DeserializeOwned> FusedStream for Claims<T> {
+    fn is_terminated(&self) -> bool {
+        self.has_failed
     }
 }
 
