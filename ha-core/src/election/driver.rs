@@ -10,7 +10,7 @@ use super::office::Office;
 use super::record::{Keys, Predecessor, WithheldRecord, encode};
 use super::state::{Delivery, Elected, Request, State, Vacancy};
 use crate::defects::{Bug, planted};
-use crate::engine::{Callers, Driver, Engine};
+use crate::engine::{Callers, Driver, Engine, Latest};
 use crate::log;
 use crate::names::Key;
 use crate::session::commands::Successor;
@@ -32,6 +32,8 @@ pub(super) struct ElectionCallers {
     /// The grants by leadership. Unlike [`Grants`](crate::engine::Grants), this keeps each shelter
     /// under the same lock as its grant, so that a drain cannot slip between the two.
     held: Mutex<BTreeMap<u64, Held>>,
+    /// Wakes its readers when a term begins.
+    pub(super) began: Latest<()>,
     pub(super) heartbeats: Arc<Monitor>,
     /// Fires when the engine is dropped, and ends that monitor.
     gone: CancellationToken,
@@ -54,6 +56,7 @@ impl ElectionCallers {
             campaigns: Callers::default(),
             changes: Callers::default(),
             held: Mutex::default(),
+            began: Latest::default(),
             heartbeats: Arc::default(),
             gone: CancellationToken::new(),
             withheld: keys.withheld.clone(),
@@ -188,6 +191,10 @@ pub(super) fn begin_term(office: &Office, elected: Elected, grant: Grant) {
         monitor_heartbeats(office);
     }
     callers.heartbeats.begin_term(&grant, candidacy.heartbeats, shared.runtime().now());
+    if callers.office == "election" {
+        grant.set_predecessor(&predecessor);
+    }
     lock(&callers.held).insert(leadership, Held { grant: grant.clone(), shelter: None });
+    callers.began.update(|()| {});
     callers.campaigns.answer(caller, Ok(Leadership::new(office.clone(), leadership, grant, predecessor)));
 }

@@ -4,7 +4,8 @@ use std::fmt;
 
 use super::office::Office;
 use crate::defects::{Bug, planted};
-use crate::session::Grant;
+use crate::error::Error;
+use crate::session::{Grant, closed};
 use crate::token::Token;
 
 /// Reports whether this node leads an election at this instant, without a request to the store.
@@ -87,6 +88,39 @@ impl Leading {
         let latest = self.office.callers().latest_grant();
         // The machine learns of a deadline only when it runs again, so the clock has to decide.
         latest.filter(|grant| planted(Bug::LeadsUntilTold) || grant.is_valid())
+    }
+
+    /// Waits until this node's role differs from `known`, and returns the new one. A role is what
+    /// [`token`](Self::token) returns: the token of the node's term, or `None` on a standby.
+    ///
+    /// ```no_run
+    /// # async fn example(leading: ha_core::election::Leading) {
+    /// let mut role = None;
+    /// while let Ok(new) = leading.changed_from(role).await {
+    ///     println!("{}", if new.is_some() { "accepts writes" } else { "refuses writes" });
+    ///     role = new;
+    /// }
+    /// # }
+    /// ```
+    ///
+    /// A role that has already passed when the caller asks is skipped.
+    ///
+    /// # Errors
+    /// `Closed` after a shutdown, once the role is `None` and the caller knows it.
+    ///
+    /// # Cancel safety
+    /// Nothing is lost when the future is dropped.
+    pub async fn changed_from(&self, known: Option<Token>) -> Result<Option<Token>, Error> {
+        if known.is_none() {
+            let began = self.office.callers().began.wait_for(self.office.shared(), |_| self.token()).await;
+            return began
+                .map(Some)
+                .ok_or_else(|| closed("wait for a change of role", self.office.name().as_str()));
+        }
+        if let Some(grant) = self.grant().filter(|grant| Some(grant.token()) == known) {
+            grant.lost().await;
+        }
+        Ok(self.token())
     }
 }
 

@@ -45,7 +45,8 @@ use crate::failure::Failure;
 use crate::log;
 use crate::names::Name;
 use crate::note::Note;
-use crate::session::{Grant, Heartbeat, Shared, guarded};
+use crate::session::{Grant, Heartbeat, Shared, closed, guarded};
+use crate::token::Ttl;
 use crate::visible::Visible;
 use driver::ElectionCallers;
 use office::Office;
@@ -75,11 +76,7 @@ use state::{Candidacy, OnDrain, Order, State, shuts_down};
 /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
 /// # node.shutdown(Duration::ZERO).await?;
 /// let reminders = node.election("reminders")?;
-/// let ended = tokio::try_join!(
-///     reminders.run_with("ops@example.org".to_owned(), remind),
-///     node.shutdown_on_signal(Duration::from_secs(30)),
-/// );
-/// ended.and(node.shutdown(Duration::from_secs(5)).await) // Also hands over after an error.
+/// node.run(reminders.run_with("ops@example.org".to_owned(), remind)).await
 /// # }
 /// ```
 ///
@@ -292,6 +289,49 @@ impl Election {
         Ok(leadership)
     }
 
+    /// Campaigns unless a node leads, and returns `None` once another one has won.
+    ///
+    /// # Errors
+    /// * `Unavailable` while the store cannot be reached, or if no node was elected for a ttl. This node
+    ///   may be drained then, or the store may hold grants back.
+    /// * Those of [`campaign`](Self::campaign).
+    ///
+    /// # Cancel safety
+    /// As [`campaign`](Self::campaign).
+    pub async fn try_campaign(&self) -> Result<Option<Leadership>, Error> {
+        self.check()?;
+        if self.leader().await?.is_some() {
+            return Ok(None);
+        }
+        let shared = self.office.shared();
+        let ttl = shared.life().and_then(|life| life.session().ttl()).unwrap_or(Ttl::DEFAULT.as_duration());
+        tokio::select! {
+            biased;
+            leadership = self.campaign() => leadership.map(Some),
+            defeat = self.until_another_leads() => defeat.map(|()| None),
+            () = shared.runtime().sleep_until(shared.runtime().now() + ttl) => match self.leader().await? {
+                Some(_) => Ok(None),
+                None => Err(Error::new(ErrorKind::Unavailable, "campaign")
+                    .on(format_args!("\"{}\"", self.name()))
+                    .because(format_args!("no node was elected in {ttl:?}; see this node's `health()`"))),
+            },
+        }
+    }
+
+    async fn until_another_leads(&self) -> Result<(), Error> {
+        let is_other = |leader: &Leader| leader.node != self.office.shared().identity().node.as_str();
+        let mut observer = self.observe();
+        while let Some(observation) = observer.next().await {
+            // An observer may still show a term that has ended.
+            if matches!(&observation, Observation::Leader(leader) if is_other(leader))
+                && self.leader().await?.as_ref().is_some_and(is_other)
+            {
+                return Ok(());
+            }
+        }
+        Err(closed("campaign", self.name()))
+    }
+
     async fn stand(&self) -> Result<Leadership, Error> {
         loop {
             let leadership = self.office.campaign(self.candidacy.clone()).await?;
@@ -377,15 +417,45 @@ impl Election {
         Fut: Future + Send,
     {
         loop {
-            let leadership = match self.campaign().await {
-                Ok(leadership) => leadership,
-                Err(error) => return Err(self.office.shared().after_running_work(error).await),
-            };
+            let leadership = self.next_term().await?;
             let ended = guarded(&leadership, work(leadership.grant())).await;
             leadership.resign().await?;
             if let Some(output) = ended {
                 return Ok(output);
             }
+        }
+    }
+
+    /// Like [`run`](Self::run), but lends `state` to each call of `work`, as a method with `&mut self`
+    /// needs it: `election.run_mut(self, Self::migrate)`.
+    ///
+    /// `work` should capture no references. The compiler could not prove the future `Send` then.
+    ///
+    /// # Errors
+    /// As [`run`](Self::run).
+    ///
+    /// # Cancel safety
+    /// As [`run`](Self::run).
+    pub async fn run_mut<S, T>(
+        &self,
+        state: &mut S,
+        mut work: impl AsyncFnMut(&mut S, Grant) -> T,
+    ) -> Result<T, Error> {
+        loop {
+            let leadership = self.next_term().await?;
+            let ended = guarded(&leadership, work(state, leadership.grant())).await;
+            leadership.resign().await?;
+            if let Some(output) = ended {
+                return Ok(output);
+            }
+        }
+    }
+
+    /// Campaigns, and holds back the `Closed` of a shutdown until the running work has ended.
+    async fn next_term(&self) -> Result<Leadership, Error> {
+        match self.campaign().await {
+            Ok(leadership) => Ok(leadership),
+            Err(error) => Err(self.office.shared().after_running_work(error).await),
         }
     }
 
@@ -410,6 +480,23 @@ impl Election {
     /// The transfer continues if the future is dropped.
     pub async fn transfer_to(&self, node: &str) -> Result<(), Error> {
         self.office.transfer(Name::parse_user("node", node)?).await
+    }
+
+    /// Asks the store who leads now. Returns `None` if no node does.
+    ///
+    /// Each call is a request. To answer from memory, keep a [`LeaderObserver`] or a [`Leading`]. The
+    /// answer gives no right to act, and names a crashed leader until its session has ended.
+    ///
+    /// # Errors
+    /// * `Unavailable` while the store cannot be reached, at the latest when the session runs out. Of
+    ///   [two stores](crate::Coordinator::election_on_two_stores), one is enough if it knows the answer.
+    /// * `Denied` or `Corrupt` from the backend.
+    /// * `Closed` after a shutdown.
+    ///
+    /// # Cancel safety
+    /// It only reads.
+    pub async fn leader(&self) -> Result<Option<Leader>, Error> {
+        observer::read::leader(&self.office).await
     }
 
     /// Returns a [`LeaderObserver`], which follows the leader without campaigning.

@@ -7,6 +7,7 @@
 //! combines what the two stores show.
 
 mod pair;
+pub(super) mod read;
 #[cfg(test)]
 mod tests;
 
@@ -15,12 +16,13 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{self, Poll};
 
-use futures_core::Stream;
+use futures_core::{FusedStream, Stream};
 use futures_util::stream::unfold;
 use serde::{Deserialize, Serialize};
 
 use super::record::{Keys, LeaderRecord, Marker, decode};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, invariant};
+use crate::error::Error;
 use crate::log;
 use crate::names::{Key, Name};
 use crate::runtime::Feed;
@@ -78,6 +80,7 @@ pub struct LeaderObserver {
     feed: Feed<Observation>,
 }
 
+#[derive(Clone)]
 enum Source {
     OneStore(Arc<Engine<State>>),
     TwoStores(Arc<pair::Both>),
@@ -91,15 +94,21 @@ impl LeaderObserver {
             })
         };
         let engine = engine_on(shared);
-        if let Some(second) = second {
-            let both = Arc::new(pair::Both::new([engine, engine_on(second)]));
-            return Self { feed: Feed::new(Arc::clone(&both).changes()), source: Source::TwoStores(both) };
-        }
-        let observations = unfold((Arc::clone(&engine), 0), |(engine, returned)| async move {
-            let latest = next_after(&engine, returned).await?;
-            Some((latest.observation, (engine, latest.number)))
-        });
-        Self { source: Source::OneStore(engine), feed: Feed::new(observations) }
+        Self::of(match second {
+            Some(second) => Source::TwoStores(Arc::new(pair::Both::new([engine, engine_on(second)]))),
+            None => Source::OneStore(engine),
+        })
+    }
+
+    fn of(source: Source) -> Self {
+        let feed = match source.clone() {
+            Source::OneStore(engine) => Feed::new(unfold((engine, 0), |(engine, returned)| async move {
+                let latest = next_after(&engine, returned).await?;
+                Some((latest.observation, (engine, latest.number)))
+            })),
+            Source::TwoStores(both) => Feed::new(both.changes()),
+        };
+        Self { source, feed }
     }
 
     /// Returns the latest observation, without waiting.
@@ -121,11 +130,24 @@ impl LeaderObserver {
     }
 }
 
+/// The clone shares the watch, and begins with the current observation.
+impl Clone for LeaderObserver {
+    fn clone(&self) -> Self {
+        Self::of(self.source.clone())
+    }
+}
+
 impl Stream for LeaderObserver {
     type Item = Observation;
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut task::Context<'_>) -> Poll<Option<Observation>> {
         self.feed.poll(cx)
+    }
+}
+
+impl FusedStream for LeaderObserver {
+    fn is_terminated(&self) -> bool {
+        self.feed.has_ended()
     }
 }
 
@@ -157,6 +179,13 @@ pub struct Leader {
     pub address: Option<String>,
     /// Its term, which is the token of its grant.
     pub term: Token,
+}
+
+impl Leader {
+    fn of(entry: &Entry, token_base: u64) -> Result<Self, Error> {
+        let LeaderRecord { node, address, .. } = decode(entry)?;
+        Ok(Self { node, address, term: Token::new(entry.created().as_u64().saturating_add(token_base)) })
+    }
 }
 
 /// An observation, and how many the machine has delivered.
@@ -363,11 +392,8 @@ impl Driver for State {
             Seen::Paired { observation, .. } => observation,
             Seen::Unknown => Observation::Unknown,
             Seen::Vacant => Observation::Vacant,
-            Seen::Leader(entry) => match decode::<LeaderRecord>(&entry) {
-                Ok(LeaderRecord { node, address, .. }) => {
-                    let term = Token::new(entry.created().as_u64().saturating_add(base));
-                    Observation::Leader(Leader { node, address, term })
-                }
+            Seen::Leader(entry) => match Leader::of(&entry, base) {
+                Ok(leader) => Observation::Leader(leader),
                 Err(error) => {
                     log::warn!(%error, "cannot read the leader entry; reporting the leader as unknown");
                     Observation::Unknown

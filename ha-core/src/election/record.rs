@@ -25,6 +25,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
+pub use crate::session::Predecessor;
 use crate::session::{Kind, LossReason};
 use crate::spi::{Entry, Revision};
 use crate::stored::{Content, Declaration, Rule, collections};
@@ -296,25 +297,6 @@ pub enum TermEnd {
     /// A process of another release has recorded the end, or has overwritten it.
     #[serde(other)]
     Unknown,
-}
-
-/// How the previous term of an election ended.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Predecessor {
-    /// No node has led before.
-    First,
-    /// The leader ended its work, and then resigned or handed over.
-    Released {
-        /// The node that led.
-        node: String,
-    },
-    /// The leader crashed, froze or was cut off. Its work may be half done.
-    Vanished {
-        /// The node that led.
-        node: String,
-    },
 }
 
 pub(super) fn encode(record: &impl Serialize) -> Bytes {

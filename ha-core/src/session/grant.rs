@@ -2,13 +2,14 @@
 
 use std::fmt;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Context, Wake, Waker};
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
 use super::lifetime::{Lifetime, LossReason, Standing, Unfinished};
+use super::predecessor::Predecessor;
 use super::shared::Shared;
 use crate::error::{Error, ErrorKind};
 use crate::fence::{Condition, Fence};
@@ -70,6 +71,8 @@ struct Inner {
     has_entry: bool,
     life: Arc<Lifetime>,
     since: Instant,
+    /// Set before the grant of an election is handed out.
+    predecessor: OnceLock<Box<Predecessor>>,
     end: Mutex<End>,
 }
 
@@ -147,12 +150,22 @@ impl Grant {
     /// A grant for a handler that a test calls. It lasts as long as the session, and the store
     /// knows nothing of it, so its fence always holds.
     pub(crate) fn for_test(kind: &'static str, name: Name, shared: &Shared) -> Result<Self, Error> {
+        Self::for_test_with(kind, name, None, shared)
+    }
+
+    /// The same, with the token that the test has chosen.
+    pub(crate) fn for_test_with(
+        kind: &'static str,
+        name: Name,
+        token: Option<u64>,
+        shared: &Shared,
+    ) -> Result<Self, Error> {
         let life = shared.life().ok_or_else(|| {
             Error::new(ErrorKind::Unavailable, "make a grant for a test")
                 .because("the node has no session; keep its `Coordinator` while the test runs")
         })?;
         let never_written = Collection::of("test", &[&name]).key(name.clone());
-        let number = life.numbers().fetch_add(1, Ordering::Relaxed);
+        let number = token.unwrap_or_else(|| life.numbers().fetch_add(1, Ordering::Relaxed));
         Ok(Self::numbered(
             kind,
             name,
@@ -173,7 +186,17 @@ impl Grant {
         let token = Token::new(created.as_u64().saturating_add(life.token_base()));
         let since = life.now();
         let end = Mutex::default();
-        Self(Arc::new(Inner { kind, name, token, fence, has_entry, life, since, end }))
+        Self(Arc::new(Inner {
+            kind,
+            name,
+            token,
+            fence,
+            has_entry,
+            life,
+            since,
+            predecessor: OnceLock::new(),
+            end,
+        }))
     }
 
     /// The fencing token.
@@ -186,6 +209,23 @@ impl Grant {
     #[must_use]
     pub fn name(&self) -> &str {
         self.0.name.as_str()
+    }
+
+    /// How the previous term ended, which shows whether its work may be half done. `None` unless this is
+    /// the grant of an election.
+    #[must_use]
+    pub fn predecessor(&self) -> Option<&Predecessor> {
+        self.0.predecessor.get().map(|predecessor| &**predecessor)
+    }
+
+    pub(crate) fn set_predecessor(&self, predecessor: &Predecessor) {
+        self.0.predecessor.get_or_init(|| Box::new(predecessor.clone()));
+    }
+
+    /// Ends a grant of `ha::testing`.
+    #[doc(hidden)]
+    pub fn end_for_test(&self, reason: LossReason) {
+        self.end(reason);
     }
 
     /// The session that holds the grant. A child process passes it to
@@ -403,7 +443,7 @@ impl Grant {
     /// A second grant of the same thing, which lasts through the first phase of a shutdown.
     /// The recipe has to end both.
     pub(crate) fn lasting(&self) -> Self {
-        let Inner { kind, name, token, fence, has_entry, life, since, .. } = &*self.0;
+        let Inner { kind, name, token, fence, has_entry, life, since, predecessor, .. } = &*self.0;
         let name = name.clone();
         let fence = fence.clone();
         let life = Arc::clone(life.lasting());
@@ -415,6 +455,7 @@ impl Grant {
             has_entry: *has_entry,
             life,
             since: *since,
+            predecessor: predecessor.clone(),
             end: Mutex::default(),
         }))
     }

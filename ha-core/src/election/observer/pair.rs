@@ -81,7 +81,7 @@ impl Both {
     }
 }
 
-fn combine(stores: &[Numbered; 2], newest: Option<Token>) -> Observation {
+pub(super) fn combine(stores: &[Numbered; 2], newest: Option<Token>) -> Observation {
     let current = || stores.iter().filter(|store| store.recorded == newest).map(|store| &store.observation);
     let has_ended = newest.is_some() && current().any(|seen| *seen == Observation::Vacant);
     // Before the stores are paired, one of them may have a leader of its own.
