@@ -107,7 +107,8 @@ mod session;
 mod engine;
 mod report;
 
-// Recipes.
+// Recipes, and the traits that they share.
+pub mod acquire;
 pub mod election;
 pub mod group;
 pub mod job;

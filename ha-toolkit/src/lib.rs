@@ -20,9 +20,8 @@
 //! let node = ha::builder().namespace("platform").node("node-1").connect("memory:").await?;
 //! # node.shutdown(Duration::ZERO).await?;
 //! let timers = node.election("timers")?;
-//! let deadline = Duration::from_secs(30);
-//! let ended = tokio::try_join!(timers.run_with((), tick), node.shutdown_on_signal(deadline));
-//! ended.and(node.shutdown(deadline).await) // Also hands over after an error.
+//! // At SIGTERM, Ctrl-C or an error, lets another process take over at once.
+//! node.run(timers.run_with((), tick)).await
 //! # }
 //! ```
 //!
@@ -50,7 +49,8 @@
 //! | to move to another store; to export and import a namespace | [`moving::Mover`] |
 //! | to log or count what happens to the session | [`Event`], [`events`] |
 //! | `/health` and `/leader`; readiness for systemd | [`probe`]; [`systemd`] |
-//! | to run several of these, and to stop gracefully | [`Coordinator::shutdown_on_signal`], [`Coordinator::serve`] |
+//! | to run several of these, and to stop gracefully | [`Coordinator::run`], [`Coordinator::serve`] |
+//! | code that works with any lock | [`acquire`] |
 //! | to test handlers, schedules and failover | [`testing`] |
 //!
 //! # Features
@@ -112,8 +112,8 @@ pub use ha_core::{
     LossReason, Stall, Timing, Token, with_causes,
 };
 pub use ha_core::{
-    election, group, inspect, job, lock, memory, moving, partition, probe, rate, slots, steer, store,
-    work_set,
+    acquire, election, group, inspect, job, lock, memory, moving, partition, probe, rate, slots, steer,
+    store, work_set,
 };
 
 // Mostly for authors of backends, but the recipes return types of `runtime` and `spi` too.

@@ -3,10 +3,14 @@
 //! | to test | use |
 //! |---|---|
 //! | one call of a handler | [`Attempt::for_test`], [`Occurrence::for_test`] |
+//! | code that takes a [`Grant`](crate::Grant) or a [`Guard`](crate::acquire::Guard) | a [`MockGrant`] |
+//! | code that takes a [`View`](crate::group::View) | [`view`] and [`member`] |
 //! | schedules, retries, crashes and network partitions | a [`Cluster`], with `#[tokio::test(start_paused = true)]` |
 //!
 //! [`Attempt::for_test`]: crate::work_set::Attempt::for_test
 //! [`Occurrence::for_test`]: crate::job::Occurrence::for_test
+
+mod mocks;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -15,6 +19,8 @@ use std::time::Duration;
 use ha_core::memory::{Faults, MemoryBackend};
 use ha_core::runtime::virtual_time::{Clock, NodeRuntime};
 use ha_core::{Coordinator, CoordinatorBuilder, Error, Timestamp};
+
+pub use mocks::{MockGrant, member, view};
 
 /// A private store in memory, whose nodes run on the Tokio runtime of the test and use its clock.
 ///

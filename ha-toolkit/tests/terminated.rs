@@ -51,10 +51,23 @@ async fn the_next_signal_ends_all_calls_that_wait(node: &Coordinator) {
     timeout(LONG, other).await.unwrap().unwrap();
 }
 
+async fn a_signal_ends_a_service_and_hands_over() {
+    let connect = async |name| ha::builder().node(name).connect("memory:run").await.unwrap();
+    let (node, other) = (connect("box-1").await, connect("box-2").await);
+    let election = node.election("timers").unwrap();
+    let lead = async |(), _| {
+        send(Signal::TERM);
+        std::future::pending().await
+    };
+    timeout(LONG, Box::pin(node.run(election.run_with((), lead)))).await.unwrap().unwrap();
+    assert_eq!(other.election("timers").unwrap().leader().await.unwrap(), None);
+}
+
 // One test: a second one in this process would get the signals of the first.
 #[tokio::test]
 async fn a_service_misses_no_signal_and_shuts_down_by_itself() {
     a_signal_right_after_the_first_poll_is_caught().await;
+    a_signal_ends_a_service_and_hands_over().await;
 
     let node = ha::builder().node("box-1").connect("memory:terminated").await.unwrap();
     let guard = node.mutex("deploy").unwrap().acquire().await.unwrap();

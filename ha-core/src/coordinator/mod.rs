@@ -6,6 +6,7 @@
 
 mod builder;
 mod server;
+mod service;
 mod signal;
 #[cfg(test)]
 mod tests;
@@ -32,7 +33,7 @@ use crate::names::Name;
 use crate::partition::Partitions;
 use crate::rate::{Rate, RateLimit};
 use crate::runtime::Runtime;
-use crate::session::{Connection, Events, Shared, Stall, Standing, closed, crashes, format};
+use crate::session::{Connection, Events, Grant, Shared, Stall, Standing, closed, crashes, format};
 use crate::slots::Slots;
 use crate::spi::{Backend, Capabilities};
 use crate::steer::Steering;
@@ -183,9 +184,17 @@ impl Coordinator {
     /// `InvalidInput` for an invalid name, for an empty list, or for more than
     /// [`LockAll::MAX_NAMES`]; `Unsupported` on an observer, which cannot hold grants.
     pub fn lock_all<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Result<LockAll, Error> {
+        self.mutexes(names)
+    }
+
+    /// Like [`lock_all`](Self::lock_all), for any list of texts, such as a `&Vec<String>`.
+    ///
+    /// # Errors
+    /// As [`lock_all`](Self::lock_all).
+    pub fn mutexes(&self, names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<LockAll, Error> {
         let mut parsed = BTreeSet::new();
         for name in names {
-            let name = Name::parse_user("mutex", name)?;
+            let name = Name::parse_user("mutex", name.as_ref())?;
             self.refuse_observer("use mutex", &name)?;
             parsed.insert(name);
         }
@@ -415,6 +424,65 @@ impl Coordinator {
         }
     }
 
+    /// Runs `service` until it ends or SIGTERM or SIGINT arrives, and then
+    /// [shuts down](Self::shutdown) within 25 seconds. So other nodes take over at once, also after an
+    /// error or a panic.
+    ///
+    /// Join the parts of the service into one future. In a shutdown each returns `Ok` once its work has
+    /// ended, so none cuts another short:
+    ///
+    /// ```no_run
+    /// # use ha_core as ha;
+    /// # use ha::{Failure, Grant, work_set::Attempt};
+    /// # async fn lead((): (), _: Grant) -> Result<(), Failure> { Ok(()) }
+    /// # async fn send((): (), _: Attempt<String>) -> Result<(), Failure> { Ok(()) }
+    /// # async fn example(node: ha::Coordinator) -> Result<(), ha::Error> {
+    /// let timers = node.election("timers")?;
+    /// let mails = node.work_set("mails")?;
+    /// node.run(async { tokio::try_join!(timers.run_with((), lead), mails.run_with(10, (), send)) }).await
+    /// # }
+    /// ```
+    ///
+    /// The service need not watch for the shutdown. It is dropped once the handlers of its recipes have
+    /// finished. Pass other work that has to finish to [`serve`](Self::serve).
+    ///
+    /// The signals no longer end the process, even after the call.
+    ///
+    /// # Errors
+    /// The error of `service`, or else that of [`shutdown_on_signal`](Self::shutdown_on_signal). During a
+    /// shutdown, a `Closed` from `service` counts as success if `E` is [`Error`] or a `Box<dyn Error>`.
+    ///
+    /// # Panics
+    /// If `service` panics, after the shutdown.
+    ///
+    /// # Cancel safety
+    /// Dropping the future drops the service. A shutdown that has begun continues in the background.
+    pub async fn run<T, E>(&self, service: impl Future<Output = Result<T, E>>) -> Result<(), E>
+    where
+        E: From<Error> + 'static,
+    {
+        // Kubernetes kills a pod after 30 seconds, and closing the session can take five.
+        self.run_with_deadline(Duration::from_secs(25), service).await
+    }
+
+    /// Like [`run`](Self::run), but the shutdown has this `deadline`.
+    ///
+    /// # Errors
+    /// As [`run`](Self::run).
+    ///
+    /// # Cancel safety
+    /// As [`run`](Self::run).
+    pub async fn run_with_deadline<T, E>(
+        &self,
+        deadline: Duration,
+        service: impl Future<Output = Result<T, E>>,
+    ) -> Result<(), E>
+    where
+        E: From<Error> + 'static,
+    {
+        service::run(self, deadline, service).await
+    }
+
     /// Lets running work finish, releases everything, and closes the session, so that successors
     /// need not wait for the ttl.
     ///
@@ -456,29 +524,16 @@ impl Coordinator {
         self.0.connection.crash().await;
     }
 
+    /// Makes a grant for `ha::testing`, without an entry in the store.
+    #[doc(hidden)]
+    pub fn grant_for_test(&self, name: &str, token: u64) -> Result<Grant, Error> {
+        Grant::for_test_with("mock", Name::parse_user("grant", name)?, Some(token), self.shared())
+    }
+
     /// Waits for SIGTERM or SIGINT, then [shuts down](Self::shutdown) within `deadline`. If another
     /// caller starts a shutdown first, it returns when that one has ended.
     ///
-    /// Join it with the other parts of the service. Each of them returns `Ok` in a shutdown once its
-    /// work has ended, so none cuts another short:
-    ///
-    /// ```no_run
-    /// # use ha_core as ha;
-    /// # use std::time::Duration;
-    /// # use ha::{Failure, Grant, work_set::Attempt};
-    /// # async fn lead((): (), _: Grant) -> Result<(), Failure> { Ok(()) }
-    /// # async fn send((): (), _: Attempt<String>) -> Result<(), Failure> { Ok(()) }
-    /// # async fn example(node: ha::Coordinator, app: ()) -> Result<(), ha::Error> {
-    /// let (timers, mails) = (node.election("timers")?, node.work_set("mails")?);
-    /// let ended = tokio::try_join!(
-    ///     timers.run_with(app.clone(), lead),
-    ///     mails.run_with(10, app, send),
-    ///     node.shutdown_on_signal(Duration::from_secs(30)),
-    /// );
-    /// // If a part has failed, this releases what the others held before the process exits.
-    /// ended.and(node.shutdown(Duration::from_secs(5)).await)
-    /// # }
-    /// ```
+    /// Most services call [`run`](Self::run), which includes this.
     ///
     /// A further signal changes nothing, because service managers and shells often send two. These
     /// signals no longer end the process, even after the call. So keep it in `main`, and let tests

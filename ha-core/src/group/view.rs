@@ -72,6 +72,26 @@ impl Member {
         })
     }
 
+    /// Makes a member for `ha::testing`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_test(node: &str) -> Self {
+        Self {
+            node: node.to_owned(),
+            incarnation: Token::new(1),
+            address: None,
+            zone: None,
+            roles: BTreeSet::new(),
+            labels: BTreeMap::new(),
+            weight: 1,
+            ready: true,
+            state: String::new(),
+            status: Status::Active,
+            can_run: None,
+            at_most: None,
+        }
+    }
+
     /// Whether it should get work: it is ready, and no operator drained it.
     #[must_use]
     pub fn is_available(&self) -> bool {
@@ -108,6 +128,13 @@ pub struct View {
 }
 
 impl View {
+    /// Makes a view for `ha::testing`.
+    #[doc(hidden)]
+    pub fn for_test(members: impl IntoIterator<Item = Member>) -> Self {
+        let members = members.into_iter().map(|member| (member.node.clone(), Arc::new(member))).collect();
+        Self { number: 1, is_current: true, members }
+    }
+
     /// The number of the view. It grows by one with each [`Change`] in this process. Other
     /// processes count differently.
     #[must_use]

@@ -193,6 +193,11 @@ impl LockAllGuard {
         self.held.iter().map(Held::grant)
     }
 
+    pub(crate) fn first_grant(&self) -> &Grant {
+        // `LockAll::new` refuses an empty list.
+        self.held[0].grant()
+    }
+
     /// The grant of the mutex `name`, if it is one of these.
     #[must_use]
     pub fn grant(&self, name: &str) -> Option<&Grant> {

@@ -572,10 +572,16 @@ impl Shared {
     /// It does not wait for the whole shutdown, which may need a guard that the caller still holds.
     pub(crate) async fn after_running_work(&self, error: Error) -> Error {
         if self.is_end_of_run(&error) && self.is_shutting_down() {
-            self.until_closing().await;
-            self.closed.run_until_cancelled(self.runners.until_empty()).await;
+            self.until_work_has_ended().await;
         }
         self.explain(error)
+    }
+
+    /// Waits until a shutdown has ended the running work, and its results are stored. Do not call it in
+    /// a fork.
+    pub(crate) async fn until_work_has_ended(&self) {
+        self.until_closing().await;
+        self.closed.run_until_cancelled(self.runners.until_empty()).await;
     }
 
     pub(crate) fn on_drained(&self, idle: bool) {

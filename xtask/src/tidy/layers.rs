@@ -17,7 +17,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("backend", "backend memory cas"),
     ("session", "metrics session"),
     ("engine", "engine report"),
-    ("recipes", "store lock election group partition slots rate work_set job"),
+    ("recipes", "store lock election group partition slots rate work_set job acquire"),
     ("operators", "inspect steer moving"),
     ("coordinator", "coordinator probe guide"),
     ("tests", "testing"),

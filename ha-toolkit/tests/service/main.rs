@@ -1,6 +1,11 @@
 //! A service with several recipes: failures of its handlers, its shutdown, and its own tests.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod acquire;
+mod election;
+mod ordinary;
+mod run;
+
 use std::future::pending;
 use std::io;
 use std::sync::Mutex;
