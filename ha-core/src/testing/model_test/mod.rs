@@ -101,10 +101,3 @@ pub(crate) trait Play: Machine + fmt::Debug + Sized {
     /// Translates a delivery.
     fn news(delivery: Self::Delivery) -> News<Self::Request>;
 }
-
-/// A search copies states, and those contain the errors that are on their way to a machine.
-impl Clone for Error {
-    fn clone(&self) -> Self {
-        self.duplicate()
-    }
-}
