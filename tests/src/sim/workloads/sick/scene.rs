@@ -132,10 +132,11 @@ impl Scene {
         })
     }
 
-    /// From this time on, no trace of the sickness is left. A pause of a member can last a minute by then.
+    /// From this time on, no trace of the sickness is left. By then a pause before a restart can last
+    /// 75 s with its jitter, and the work then needs 5 s to prove itself.
     pub(super) fn is_well_at(self) -> Duration {
         let leaves_traces = self.sickness.fails() || matches!(self.sickness, Sickness::Hangs(_));
-        self.recovers_at() + Duration::from_secs(if leaves_traces { 75 } else { 35 })
+        self.recovers_at() + Duration::from_secs(if leaves_traces { 82 } else { 35 })
     }
 
     pub(super) fn ends_at(self) -> Duration {
