@@ -64,9 +64,9 @@ fn a_leader_outlasts_each_store_being_down(site: &Site) {
     site.wait_until_standing("b");
     let _watches = [("first", &urls[0]), ("second", &urls[1])]
         .map(|(log, url)| site.start(log, &format!("hactl --url {url} watch leader e")));
-    let outages: [(&dyn Fn(), &dyn Fn()); 2] =
-        [(&|| postgres.crash(), &|| postgres.launch()), (&|| etcd.kill(), &|| etcd.start())];
-    for (away, (stop, restart)) in outages.into_iter().enumerate() {
+    let outages: [[&dyn Fn(); 2]; 2] =
+        [[&|| postgres.crash(), &|| postgres.launch()], [&|| etcd.kill(), &|| etcd.start()]];
+    for (away, [stop, restart]) in outages.into_iter().enumerate() {
         let other = &urls[1 - away];
         wait_until_whole(site, other);
         stop();
