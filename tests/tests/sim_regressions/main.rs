@@ -68,7 +68,7 @@ fn seeds_of_work_sets_that_found_something_pass() {
 
 #[test]
 fn seeds_of_trackers_that_found_something_pass() {
-    seeds_pass(Subject::Trackers, &[7_754_402_000_020, 7_754_402_000_071]);
+    seeds_pass(Subject::Trackers, &[7_754_402_000_020, 7_754_402_000_071, 923_762_712_639_000_410]);
 }
 
 #[test]

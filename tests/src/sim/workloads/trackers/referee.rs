@@ -210,5 +210,13 @@ impl CommitObserver for Observer {
         let Some(referee) = self.referee() else { return };
         let notes = &mut *referee.notes();
         (notes.items, notes.rolled_back) = (SET.items(&referee.cluster), Some(referee.cluster.world.now()));
+        // A claim whose end the store has forgotten counts again.
+        for (id, item) in &notes.items {
+            if let State::Claimed { token } = item.state
+                && let Some(ended) = notes.ended.get_mut(id)
+            {
+                *ended = token.min(*ended);
+            }
+        }
     }
 }
