@@ -140,7 +140,13 @@ fn logins_and_versions() {
         AuthenticateResponse { header: Some(HEADER), token: "t.1".into() },
     );
     says(StatusRequest {}, b"");
-    let status =
-        StatusResponse { header: Some(HEADER), version: "3.5.16".into(), ..StatusResponse::default() };
-    hears(b"\n\t\x08\xac\x02\x10\t\x18\x07 \x02\x12\x063.5.16\x18\t", status);
+    let status = StatusResponse {
+        header: Some(HEADER),
+        version: "3.5.16".into(),
+        size: 9,
+        errors: Vec::new(),
+        size_in_use: 5,
+        quota: 16,
+    };
+    hears(b"\n\t\x08\xac\x02\x10\t\x18\x07 \x02\x12\x063.5.16\x18\t\x48\x05\x60\x10", status);
 }
