@@ -15,7 +15,6 @@ use tokio::time::{sleep, timeout};
 #[expect(
     dead_code,
     unused_variables,
-    clippy::let_underscore_must_use,
     clippy::print_stdout,
     reason = "a sample shows one thing, and prints it"
 )]

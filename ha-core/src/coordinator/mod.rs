@@ -457,12 +457,15 @@ impl Coordinator {
     ///
     /// # Cancel safety
     /// Dropping the future drops the service. A shutdown that has begun continues in the background.
-    pub async fn run<T, E>(&self, service: impl Future<Output = Result<T, E>>) -> Result<(), E>
+    pub fn run<T, E>(
+        &self,
+        service: impl Future<Output = Result<T, E>>,
+    ) -> impl Future<Output = Result<(), E>>
     where
         E: From<Error> + 'static,
     {
         // Kubernetes kills a pod after 30 seconds, and closing the session can take five.
-        self.run_with_deadline(Duration::from_secs(25), service).await
+        self.run_with_deadline(Duration::from_secs(25), service)
     }
 
     /// Like [`run`](Self::run), but the shutdown has this `deadline`.
@@ -472,15 +475,16 @@ impl Coordinator {
     ///
     /// # Cancel safety
     /// As [`run`](Self::run).
-    pub async fn run_with_deadline<T, E>(
+    pub fn run_with_deadline<T, E>(
         &self,
         deadline: Duration,
         service: impl Future<Output = Result<T, E>>,
-    ) -> Result<(), E>
+    ) -> impl Future<Output = Result<(), E>>
     where
         E: From<Error> + 'static,
     {
-        service::run(self, deadline, service).await
+        // A service is a large future, and each `async fn` on its way would hold a copy.
+        service::run(self, deadline, Box::pin(service))
     }
 
     /// Lets running work finish, releases everything, and closes the session, so that successors

@@ -17,7 +17,8 @@ use crate::token::Token;
 ///
 /// ```
 /// # use ha_core as ha;
-/// # /// # use ha::{Coordinator, memory::MemoryBackend};
+/// # use std::sync::Arc;
+/// # use ha::{Coordinator, memory::MemoryBackend};
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() -> Result<(), ha::Error> {
 /// # let backend = Arc::new(MemoryBackend::new());
