@@ -84,7 +84,7 @@ fn a_leader_stays_while_look_ups_are_slow_or_fail() {
     let proxy = Proxy::start(server.parse().unwrap());
     let (host, _) = server.split_once(':').unwrap();
     let named = format!("store.test:{}', tls-server-name: '{host}", proxy.address().port());
-    write("kubeconfig", &config.replace(server, &named));
+    write("kubeconfig", &config.replacen(server, &named, 1));
     write("dns", &format!("{} 0", proxy.address().ip()));
 
     let mut leader = command(&folder.path().join("kubeconfig"), "run --lead e --exit-on-loss -- /bin/sh -c");
