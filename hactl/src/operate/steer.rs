@@ -256,7 +256,9 @@ async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to:
 async fn unpair(operator: &Operator, election: &str) -> Result<Answer> {
     let before = operator.settings.read(operator.node.inspect().election(election)).await?.found;
     let answer = operator.node.steer().unpair(election).await?;
-    if let Some(token) = before.and_then(|it| it.terms.first()?.token).filter(|_| answer == Answer::Done) {
+    if answer == Answer::Done
+        && let Some(token) = before.and_then(|it| it.terms.first()?.token)
+    {
         tracing::warn!(
             "the last token was {token}; before {election:?} uses this store alone, see `hactl raise-tokens`"
         );

@@ -155,7 +155,7 @@ async fn connect_second(daemon: &Daemon, options: &Options, record: &Record) -> 
 
 /// A command that never ran must not look like one that succeeded.
 fn stopped(options: &Options, control: &Control, ended: Option<Ended>) -> Exit {
-    let signal = control.stop_signal().filter(|_| !options.command.is_empty());
+    let signal = if options.command.is_empty() { None } else { control.stop_signal() };
     let without_command = signal.map_or(Exit::SUCCESS, |signal| Exit::Signal(signal.as_raw()));
     ended.and_then(|ended| Exit::like(ended).ok()).unwrap_or(without_command)
 }
