@@ -14,6 +14,9 @@ use crate::time::Instant;
 /// A shorter interruption of the watches is a reconnect, and no outage. A watch may notice an
 /// outage late, so this is far below a usual ttl.
 const OUTAGE_MIN: Duration = Duration::from_secs(1);
+/// A view keeps a missing member through this many outages in a row. Without a limit, an unsteady
+/// connection would keep a dead member for ever.
+const OUTAGES_MAX: u32 = 3;
 
 /// Follows the inputs of a machine that watches members.
 #[derive(Debug, Default)]
@@ -28,6 +31,8 @@ pub(crate) struct Grace {
     is_outage: bool,
     hold_until: Option<Instant>,
     until: Option<Instant>,
+    /// How many grace periods have begun since the view was last current.
+    outages: u32,
 }
 
 impl Grace {
@@ -60,8 +65,19 @@ impl Grace {
             && !planted(Bug::ViewEmptiesAfterOutage);
         if begins {
             self.until = Some(now.max(self.hold_until.unwrap_or(now)) + self.span);
+            self.outages = self.outages.saturating_add(1);
         }
         begins
+    }
+
+    /// Whether the view keeps the members that have not rejoined.
+    pub(crate) fn keeps_missing(&self) -> bool {
+        self.until.is_some() && self.outages <= OUTAGES_MAX
+    }
+
+    /// Records that the view keeps no missing member.
+    pub(crate) fn on_view_current(&mut self) {
+        self.outages = 0;
     }
 
     /// The end of the grace period, while one runs.

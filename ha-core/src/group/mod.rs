@@ -2,12 +2,13 @@
 //!
 //! A node joins a [`Group`] with a [`Profile`], and stays a member while it keeps the
 //! [`Membership`]. Any process can read the [`View`], follow its [`Changes`], or wait at a
-//! [`Barrier`]. `docs/guides/groups.md` has an example with a router.
+//! [`Barrier`]. [`docs/guides/groups.md`](crate::manual) has an example with a router.
 
 // A group has two machines. `state` keeps this process a member, and says why that is safe;
 // `driver` carries its results to `membership`. `observer` follows all members, and builds the
 // types of `view`. `status` writes the status that an operator sets. `record` is the stored format,
-// and `report` reads it for operators. Partitions use this group too.
+// and `report` reads it for operators. Partitions use this group too. A registry builds its view
+// with the same `source` and `grace`.
 
 mod barrier;
 mod driver;
@@ -19,6 +20,7 @@ mod observer;
 mod profile;
 mod record;
 pub(crate) mod report;
+mod source;
 mod state;
 mod status;
 mod view;
@@ -36,6 +38,7 @@ pub use view::{Change, Member, Status, View};
 pub(crate) use driver::Presence;
 pub(crate) use grace::Grace;
 pub(crate) use record::MemberRecord;
+pub(crate) use source::Source;
 pub(crate) use view::is_drained;
 
 use crate::engine::{Engine, Latest};

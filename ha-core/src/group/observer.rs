@@ -23,12 +23,13 @@ use futures_util::stream::unfold;
 
 use super::grace::Grace;
 use super::record::Keys;
+use super::source::Source;
 use super::view::{Change, Member, View};
 use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAMPLE, invariant};
 use crate::names::Name;
 use crate::runtime::Feed;
 use crate::session::Lifetime;
-use crate::spi::{self, Entry, Revision, WatchEvent, WatchTarget};
+use crate::spi::{Entry, WatchEvent, WatchTarget};
 use crate::time::Instant;
 use crate::token::Token;
 
@@ -38,9 +39,6 @@ const MEMBERS: u8 = 0;
 const STATUS: u8 = 1;
 /// For how many views the machine remembers the incarnation of a node that has left.
 const REMEMBERED_VIEWS: u64 = 1_000;
-/// A view keeps a missing member through this many outages in a row. Without a limit, an unsteady
-/// connection would keep a dead member for ever.
-const OUTAGES_MAX: u32 = 3;
 /// How many changes the log keeps. A reader that is further behind gets the whole view.
 const LOG_LENGTH: usize = 256;
 
@@ -139,8 +137,6 @@ pub(super) struct ViewState {
     grace: Grace,
     /// The incarnations from before an outage, during the grace period.
     awaited: BTreeMap<String, Token>,
-    /// How many grace periods have begun since the view was last current.
-    outages: u32,
     /// The newest incarnation of each node since the last rollback, also of nodes that have left.
     newest: BTreeMap<String, Sighting>,
     /// How many views the machine has built.
@@ -167,8 +163,8 @@ impl Machine for ViewState {
                 }
             }
             Input::SessionDown => {
-                self.members.view.reset();
-                self.status.view.reset();
+                self.members.on_session_down();
+                self.status.on_session_down();
             }
             Input::Watched { watch_id, event } => {
                 self.has_gap |= matches!(event, WatchEvent::Snapshot { .. });
@@ -227,7 +223,6 @@ impl ViewState {
             delivered: Members::new(),
             grace,
             awaited: BTreeMap::new(),
-            outages: 0,
             newest: BTreeMap::new(),
             views: 0,
         }
@@ -238,9 +233,8 @@ impl ViewState {
         let has_status = self.status.catch_up();
         if self.grace.advance(has_members && has_status, context) {
             self.awaited = self.delivered.values().map(|it| (it.node.clone(), it.incarnation)).collect();
-            self.outages += 1;
         }
-        if self.grace.until().is_none() || self.outages > OUTAGES_MAX {
+        if !self.grace.keeps_missing() {
             self.awaited.clear();
         }
         if !(has_members && has_status) {
@@ -250,7 +244,7 @@ impl ViewState {
         let kept = self.awaited_besides(&members);
         let is_current = kept.is_empty();
         if is_current {
-            self.outages = 0;
+            self.grace.on_view_current();
         }
         members.extend(kept.clone());
         if std::mem::take(&mut self.has_gap) {
@@ -337,47 +331,6 @@ impl ViewState {
                 .insert(member.node.clone(), Sighting { incarnation: member.incarnation, view: self.views });
         }
         self.newest.retain(|_, sighting| self.views - sighting.view < REMEMBERED_VIEWS);
-    }
-}
-
-/// One of the two watches.
-#[derive(Debug, Default)]
-struct Source {
-    view: crate::view::View,
-    is_interrupted: bool,
-    /// The revision of the newest write or deletion that it has shown since the last rollback.
-    newest: Revision,
-}
-
-impl Source {
-    fn apply(&mut self, event: WatchEvent) {
-        match &event {
-            WatchEvent::Interrupted => self.is_interrupted = true,
-            WatchEvent::Snapshot { .. } => self.is_interrupted = false,
-            // A deletion leaves no entry whose revision `catch_up` could read.
-            WatchEvent::Changed { changes, revision, .. } => {
-                if changes.iter().any(|change| matches!(change, spi::Change::Removed(_))) {
-                    self.newest = self.newest.max(*revision);
-                }
-            }
-            WatchEvent::Discontinuity(_) => {}
-        }
-        self.view.apply(event);
-    }
-
-    fn is_running(&self) -> bool {
-        self.view.is_known() && !self.is_interrupted
-    }
-
-    /// Raises `newest` to the present state. Returns false if that state is unknown, or older than
-    /// one shown before, as when a new session reaches a server that lags.
-    fn catch_up(&mut self) -> bool {
-        let written = self.view.entries().map(|entry| entry.stamp().modified()).max().unwrap_or_default();
-        if !self.is_running() || self.view.revision().max(written) < self.newest {
-            return false;
-        }
-        self.newest = self.newest.max(written);
-        true
     }
 }
 
