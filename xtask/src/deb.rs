@@ -19,7 +19,8 @@ const LIBRARIES: [&str; 7] =
 pub(crate) const UNITS: [&str; 3] = ["hactl.service", "hactl@.service", "hactl-crashes.service"];
 
 /// The files and folders of the repository that go into the package, with their destinations.
-const FILES: [(&str, &str); 7] = [
+const FILES: [(&str, &str); 8] = [
+    ("CHANGELOG.md", "usr/share/doc/hactl/CHANGELOG.md"),
     ("hactl/README.md", "usr/share/doc/hactl/README.md"),
     ("hactl/debian/hactl.toml", "usr/share/doc/hactl/examples/hactl.toml"),
     ("examples/deploy/stackstorm", "usr/share/doc/hactl/examples/stackstorm"),
