@@ -38,7 +38,8 @@
 //! * **A restored backup** is detected by its revision. The process gives up all grants, and
 //!   acquires no new ones until every holder that the store forgot has given up.
 //!
-//! `docs/stores/etcd.md` lists the settings, the permissions that a user needs, and the defects of servers
+//! [`docs/stores/etcd.md`](ha_core::manual) lists the settings, the permissions that a user needs,
+//! and the defects of servers
 //! that the backend works around.
 
 // The sources are in `lite/`. This package adds TLS with `aws-lc-rs`; see decision record 39.

@@ -17,7 +17,7 @@
 //!
 //! It is an adapter of [`ha_core::cas`]. The state of a namespace is one ConfigMap, and each session
 //! has a Lease. Every commit rewrites that ConfigMap, so this is no store for a busy queue.
-//! `docs/stores/kubernetes.md` has the Role, the options and the limits.
+//! [`docs/stores/kubernetes.md`](ha_core::manual) has the Role, the options and the limits.
 
 mod backend;
 mod client;

@@ -44,7 +44,7 @@
 //! * Deleting the file *and* the folder beside it while processes use them splits the store in two,
 //!   for at most a ttl.
 //! * A file that is restored from a backup during one boot goes back to old revisions; see the
-//!   manual, in `docs/stores/local.md`.
+//!   manual, in [`docs/stores/local.md`](ha_core::manual).
 
 #[cfg(not(target_os = "linux"))]
 compile_error!(

@@ -39,7 +39,8 @@
 //! * **Each call detects a server that may have lost data**: one that was restarted, promoted or
 //!   restored. The server then grants nothing until every lost grant has expired for its holder.
 //!
-//! `docs/stores/postgres.md` has the options, and what each kind of replication promises.
+//! [`docs/stores/postgres.md`](ha_core::manual) has the options, and what each kind of replication
+//! promises.
 
 // The sources are in `lite/`. This package adds TLS with `aws-lc-rs`; see decision record 39.
 #[doc(inline)]

@@ -42,7 +42,8 @@
 //! | `zookeeper-client` | a transport on that crate, for URLs with `client=zookeeper-client` |
 //! | `kerberos` | `auth=kerberos` on that transport; its build needs GSSAPI and libclang |
 //!
-//! `docs/stores/zookeeper.md` compares the transports. It also lists the settings, the stored layout,
+//! [`docs/stores/zookeeper.md`](ha_core::manual) compares the transports. It also lists the
+//! settings, the stored layout,
 //! and the defects of servers that the backend works around.
 
 // The sources are in `lite/`. This package adds TLS with `aws-lc-rs`; see decision record 39.

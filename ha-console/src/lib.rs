@@ -20,7 +20,7 @@
 //! # }
 //! ```
 //!
-//! `hactl console` serves the same page standalone. See `docs/operating/console.md`.
+//! `hactl console` serves the same page standalone. See [`docs/operating/console.md`](ha_core::manual).
 
 // How a change travels from the store to the screen:
 //

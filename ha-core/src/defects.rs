@@ -480,6 +480,24 @@ defects! {
     NoFailoverUnreported,
     /// An observer shows the holder of a half as the leader.
     HalfShownAsLeader,
+
+    // The registry.
+    /// A node forgets its entries when it loses its session.
+    EntriesNotRepublished,
+    /// A node does not publish its entries again after a rollback.
+    RegistryIgnoresRollback,
+    /// A node does not notice that one of its pages was deleted.
+    DeletedPageUnnoticed,
+    /// A finished write of a page counts for all later changes of that page too.
+    PageWriteOvertaken,
+    /// A node deletes its old pages before the new ones are complete.
+    SweepOvertakesPublication,
+    /// The pages of an abandoned publication stay.
+    OldPagesKept,
+    /// A reader shows a publication that lacks some of its initial pages.
+    PartialPublicationShown,
+    /// A watcher keeps showing a publication that has lost a page.
+    EntriesVanishByPage,
 }
 
 #[cfg(feature = "zoo")]

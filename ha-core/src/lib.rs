@@ -29,7 +29,7 @@
 //! ```
 //!
 //! Services use the crate `ha-toolkit`, which chooses the backend by URL:
-//! `ha::builder().connect("memory:")`. The manual is the folder `docs` of the repository.
+//! `ha::builder().connect("memory:")`. The [`manual`] has a guide for each task.
 //!
 //! A backend implements the traits [`spi::Backend`] and [`spi::Session`]. Each recipe is a struct
 //! that is written once on top of them.
@@ -41,6 +41,7 @@
 //! | [`Coordinator`], [`CoordinatorBuilder`] | connecting, health, [events](Event), shutdown |
 //! | [`Grant`], [`LossReason`], [`Standing`], [`Token`] | what a holder has |
 //! | [`election`], [`group`], [`job`], [`lock`], [`partition`], [`rate`], [`slots`], [`work_set`] | the recipes |
+//! | [`registry`] | entries that live as long as their node, for service discovery |
 //! | [`inspect`], [`steer`] | for operators: see who holds what; hand over, drain, pause |
 //! | [`moving`] | moves a namespace to another store; exports and imports it |
 //! | [`store`] | a small store for the service itself, guarded by what it holds |
@@ -115,6 +116,7 @@ pub mod job;
 pub mod lock;
 pub mod partition;
 pub mod rate;
+pub mod registry;
 pub mod slots;
 pub mod store;
 pub mod work_set;
@@ -128,6 +130,7 @@ pub mod steer;
 mod coordinator;
 #[doc(hidden)]
 pub mod guide;
+pub mod manual;
 pub mod probe;
 
 // Tests.

@@ -2,7 +2,7 @@
 //!
 //! Install a recorder of the `metrics` crate, call `describe`, then connect. Every metric has the
 //! labels `namespace` and `node`, and those of its own. **Names and labels are API**: they change
-//! with a major version only. What to alert on is in `docs/reference/metrics.md`.
+//! with a major version only. What to alert on is in [`docs/reference/metrics.md`](crate::manual).
 
 /// How the values of a metric are to be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,6 +2,6 @@
 //! [`Token`](crate::Token).
 //!
 //! A frozen holder can act after it has lost its grant. Only the resource can refuse that:
-//! `docs/guides/fencing.md` shows how.
+//! [`docs/guides/fencing.md`](crate::manual) shows how.
 
 pub use ha_core::{Entered, StaleToken};

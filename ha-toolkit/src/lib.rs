@@ -30,8 +30,7 @@
 //! once on top of them, so it runs the same protocol on every store. A store that can only compare
 //! and swap implements [`cas::CasStore`] and [`cas::Objects`] instead.
 //!
-//! These pages describe the API. The manual, in the folder `docs` of the repository, has a tutorial
-//! and a guide for each task.
+//! These pages describe the API. The [`manual`] has a tutorial and a guide for each task.
 //!
 //! | you want | look at |
 //! |---|---|
@@ -39,6 +38,7 @@
 //! | one active node | [`election::Election`] |
 //! | locks | [`lock::Mutex`], [`lock::RwLock`], [`lock::Semaphore`] |
 //! | to know which nodes are here | [`group::Group`] |
+//! | to find services; entries that vanish with their node | [`registry::Registry`] |
 //! | to share work | [`partition::Partitions`], [`work_set::WorkSet`], [`slots::Slots`] |
 //! | shared settings, and writes that depend on a lock | [`store::Store`], [`Grant::fence`] |
 //! | resources that refuse replaced holders | [`FencingGate`], [`fencing`] |
@@ -80,7 +80,7 @@
 //! # Writing a backend
 //!
 //! A service depends on this crate alone. A backend of your own is built on `ha-core`, whose modules
-//! are also available under `ha::`. `docs/writing-a-backend.md` builds one.
+//! are also available under `ha::`. [`docs/writing-a-backend.md`](crate::manual) builds one.
 //!
 //! | module | what it has |
 //! |---|---|
@@ -112,9 +112,13 @@ pub use ha_core::{
     LossReason, Stall, Timing, Token, with_causes,
 };
 pub use ha_core::{
-    acquire, election, group, inspect, job, lock, memory, moving, partition, probe, rate, slots, steer,
-    store, work_set,
+    acquire, election, group, inspect, job, lock, memory, moving, partition, probe, rate, registry, slots,
+    steer, store, work_set,
 };
+
+// Its links depend on where the docs of `ha-core` are built.
+#[doc(no_inline)]
+pub use ha_core::manual;
 
 // Mostly for authors of backends, but the recipes return types of `runtime` and `spi` too.
 pub use ha_core::{backend, cas, runtime, setting, spi};

@@ -1,4 +1,5 @@
-//! High availability for programs that cannot link a library. See `docs/guides/commands.md`.
+//! High availability for programs that cannot link a library. See
+//! [`docs/guides/commands.md`](ha::manual).
 //!
 //! | folder | what it does |
 //! |---|---|

@@ -89,7 +89,7 @@ pub(crate) enum Failover {
 
 impl PostgresConfig {
     /// Reads a `postgres://` URL. As in libpq, a service file and the `PG…` variables supply what
-    /// it leaves out. `docs/stores/postgres.md` lists the options.
+    /// it leaves out. [`docs/stores/postgres.md`](ha_core::manual) lists the options.
     ///
     /// # Errors
     /// `InvalidInput` for another scheme, for an unknown or malformed option, and for one that asks

@@ -249,7 +249,7 @@ impl ZkConfig {
     }
 
     /// Talks to the servers through the crate `zookeeper-client`, like `client=zookeeper-client` in
-    /// a URL. `docs/stores/zookeeper.md` compares the two transports.
+    /// a URL. [`docs/stores/zookeeper.md`](ha_core::manual) compares the two transports.
     ///
     /// With TLS, opening a session fails unless the service has installed a default provider of
     /// rustls.

@@ -2,7 +2,7 @@
 //!
 //! A backend supplies single attempts, such as "send this transaction once". The kit supplies their
 //! order, the retries and the checks around them.
-//! `docs/writing-a-backend.md` builds one.
+//! [`docs/writing-a-backend.md`](crate::manual) builds one.
 //!
 //! | the backend needs | the kit has |
 //! |---|---|

@@ -3,7 +3,7 @@
 //! An adapter implements [`CasStore`] and [`Objects`]: read, swap, delete, list and watch.
 //! [`CasBackend`] builds the whole [contract](crate::spi) on them, including sessions, expiry,
 //! commits that happen exactly once, and the detection of lost data.
-//! `docs/writing-a-backend.md` shows an adapter for Consul.
+//! [`docs/writing-a-backend.md`](crate::manual) shows an adapter for Consul.
 //!
 //! Each namespace has two kinds of objects:
 //!

@@ -147,7 +147,7 @@ impl CoordinatorBuilder {
     ///
     /// It is off by default, because the children of a dead process and the requests that it had sent
     /// may still act. The ttl no longer gives them time to end. See
-    /// `docs/operating/crashes.md`.
+    /// [`docs/operating/crashes.md`](crate::manual).
     ///
     /// # Guarantees
     /// * No session of a living process is ended, also if it is stopped, traced or frozen. Copies of

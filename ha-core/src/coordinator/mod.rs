@@ -32,6 +32,7 @@ use crate::lock::{LockAll, Mutex, RwLock, Semaphore};
 use crate::names::Name;
 use crate::partition::Partitions;
 use crate::rate::{Rate, RateLimit};
+use crate::registry::Registry;
 use crate::runtime::Runtime;
 use crate::session::{Connection, Events, Grant, Shared, Stall, Standing, closed, crashes, format};
 use crate::slots::Slots;
@@ -134,7 +135,7 @@ impl Coordinator {
     /// A term begins only while a node holds the election in both stores, and lasts while it holds either.
     /// So a failover needs both. All nodes must name the same two stores, in any order. Events, metrics
     /// and stalls appear on this coordinator. A shutdown of either ends the term, so shut down both.
-    /// The manual has the details (`docs/guides/two-stores.md`).
+    /// The manual has the details ([`docs/guides/two-stores.md`](crate::manual)).
     ///
     /// ```
     /// # use ha_core as ha;
@@ -165,6 +166,14 @@ impl Coordinator {
     /// `InvalidInput` for an invalid name. An observer gets `Unsupported` later, when it joins.
     pub fn group(&self, name: &str) -> Result<Group, Error> {
         Ok(Group::new(self.shared(), Name::parse_user("group", name)?))
+    }
+
+    /// Returns the registry with this name, whose entries live as long as their nodes.
+    ///
+    /// # Errors
+    /// `InvalidInput` for an invalid name. An observer gets `Unsupported` later, when it publishes.
+    pub fn registry(&self, name: &str) -> Result<Registry, Error> {
+        Ok(Registry::new(self.shared(), &Name::parse_user("registry", name)?))
     }
 
     /// Returns the mutex with this name.
@@ -290,7 +299,8 @@ impl Coordinator {
     }
 
     /// Publishes the state of this process's own tasks for operators, as `hactl` does for its
-    /// commands. An unhealthy task is reported as a problem (`docs/reference/problems.md`).
+    /// commands. An unhealthy task is reported as a problem
+    /// ([`docs/reference/problems.md`](crate::manual)).
     /// Returns when a shutdown begins.
     ///
     /// Each item of `changes` lists all tasks. The latest item applies, even after the stream has

@@ -49,6 +49,7 @@ pub(super) fn recipe_of(kind: &str) -> &'static str {
         "partition" | "assignor" => "partitions",
         "election" => "election",
         "group" => "group",
+        "registry" => "registry",
         "slots" => "slots",
         "work-set" => "work-set",
         "job" => "job",

@@ -1,7 +1,7 @@
 //! Inspects a running deployment: which recipes exist, and which nodes hold or wait for them.
 //!
 //! Start with [`Inspector`]. It keeps no state: each call reads the entries of one recipe and
-//! decodes them. The guide has the tasks of operators (`docs/operating/steering.md`).
+//! decodes them. The guide has the tasks of operators ([`docs/operating/steering.md`](crate::manual)).
 
 mod gauges;
 pub(crate) mod node;
@@ -346,7 +346,7 @@ impl Inspector {
     }
 
     /// The [backlogs](Self::backlog) of all work-sets and the state of all jobs, for
-    /// alerts (`docs/reference/metrics.md`).
+    /// alerts ([`docs/reference/metrics.md`](crate::manual)).
     ///
     /// ```
     /// # use ha_core as ha;
@@ -394,7 +394,7 @@ impl Inspector {
         recording::run(&self.shared, recording::Source::WorkSetsAndJobs, interval).await
     }
 
-    /// All problems (`docs/reference/problems.md`) of the namespace, the worst first.
+    /// All problems ([`docs/reference/problems.md`](crate::manual)) of the namespace, the worst first.
     ///
     /// It reads every node and every recipe, so it takes a request for each lock.
     ///

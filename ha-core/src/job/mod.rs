@@ -4,7 +4,7 @@
 //! and only then begins. Recorded times only grow, so neither a failover nor a wrong clock repeats
 //! one.
 //!
-//! `docs/guides/jobs.md` explains schedules, missed times, and what operators can do.
+//! [`docs/guides/jobs.md`](crate::manual) explains schedules, missed times, and what operators can do.
 
 // A job has no machine of its own: `Job` is a loop on top of an election, and decides which time is
 // due. `run` records the end of a run. `schedule` and `cron` compute the times. `record` is the

@@ -10,7 +10,7 @@ use crate::time::Timestamp;
 
 /// When a [`Job`](super::Job) is due. Use the same schedule on every node.
 ///
-/// `docs/guides/jobs.md` has the syntax, and explains what happens when the
+/// [`docs/guides/jobs.md`](crate::manual) has the syntax, and explains what happens when the
 /// clocks change.
 #[derive(Clone, Debug)]
 pub struct Schedule(Times);

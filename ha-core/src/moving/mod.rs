@@ -2,7 +2,7 @@
 //!
 //! A move carries everything that outlives a session: items, jobs, shared values, the names of
 //! partitions, limits, drains and pauses. It needs two backends that can list their collections.
-//! `docs/operating/moving.md` has the procedure, and the format of an export.
+//! [`docs/operating/moving.md`](crate::manual) has the procedure, and the format of an export.
 
 // | file | its job |
 // |---|---|

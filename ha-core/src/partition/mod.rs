@@ -242,7 +242,7 @@ impl Partitions {
     }
 
     /// Lets this member join with fewer partitions than there are, to lower the
-    /// count (`docs/guides/partitions.md`). The other partitions end when the last
+    /// count ([`docs/guides/partitions.md`](crate::manual)). The other partitions end when the last
     /// member that knows them has left.
     pub fn shrinking(mut self) -> Self {
         self.options.shrinks = true;

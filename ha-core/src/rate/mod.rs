@@ -2,7 +2,7 @@
 //!
 //! A [`RateLimit`] limits calls to an external service. A work-set can have a
 //! [rate limit](crate::work_set::WorkSet::set_rate_limit) of its own.
-//! `docs/guides/limits.md` explains both.
+//! [`docs/guides/limits.md`](crate::manual) explains both.
 
 // `ledger` is the stored record of recent uses, and says why none is taken to be older than it is.
 // `times` is its companion entry, and `clock` converts between the store's clock and the own one.
@@ -69,7 +69,7 @@ collections! {
 /// * That the full rate is reached. If the store's clock cannot prove the age of a use, as after a
 ///   failover, the use counts for up to one more window. [`shortage`](Self::shortage) reports this.
 /// * The limit while the wall clock of a Redis, PostgreSQL or ZooKeeper server is stepped forward.
-///   `docs/guides/limits.md` has the details.
+///   [`docs/guides/limits.md`](crate::manual) has the details.
 /// * That a caller acts at once. A process that is frozen after `acquire` makes its call later.
 /// * The limit across a rollback of the store. Uses that the store has lost no longer count.
 #[derive(Clone)]

@@ -9,7 +9,8 @@ use crate::session::Kind;
 use crate::time::Timestamp;
 use crate::visible::Visible;
 
-/// Something that an operator should know. `docs/reference/problems.md` lists all causes.
+/// Something that an operator should know. [`docs/reference/problems.md`](crate::manual) lists all
+/// causes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Problem {

@@ -1,7 +1,8 @@
 //! Operator commands for a running deployment: hand over, release, drain, pause, set the permits
 //! of a semaphore, and end the session of a dead node.
 //!
-//! Start with [`Steering`]. The guide has the tasks of operators (`docs/operating/steering.md`).
+//! Start with [`Steering`]. The guide has the tasks of operators
+//! ([`docs/operating/steering.md`](crate::manual)).
 
 // A command is an entry in the store. `call` is the operator's side: it writes the command and
 // polls for its effect. The node's side is `session::commands`.

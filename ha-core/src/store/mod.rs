@@ -52,8 +52,8 @@
 //!
 //! # What is not here
 //!
-//! The store has no entries that vanish with the session. Those belong to the recipes, which know
-//! how to restore them. To learn of writes by other processes, use a [`Watch`] instead of polling.
+//! The store has no entries that vanish with the session. A [`registry`](crate::registry) has those,
+//! and restores them. To learn of writes by other processes, use a [`Watch`] instead of polling.
 
 // `Store` checks each transaction, and the session's `Client` commits it. `entries` and `documents`
 // build transactions for one collection. `watch` is the only machine here: it opens a watch in each
@@ -208,7 +208,7 @@ fn check(txn: &Txn) -> Result<(), Error> {
         if matches!(operation, Operation::Create { owned: true, .. }) {
             return Err(Error::new(ErrorKind::Unsupported, "commit").on(operation.key()).because(
                 "entries of the store outlive the session; use `create`, \
-                 or use a recipe for data that should vanish with this node",
+                 or `Coordinator::registry` for data that should vanish with this node",
             ));
         }
     }

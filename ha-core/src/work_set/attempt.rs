@@ -111,7 +111,8 @@ impl<T> Attempt<T> {
     }
 
     /// The span in which the handler's future runs. It is not yet entered when the handler is
-    /// called, so the handler can still give it a parent (`docs/guides/work-sets/tracing.md`).
+    /// called, so the handler can still give it a parent
+    /// ([`docs/guides/work-sets/tracing.md`](crate::manual)).
     #[must_use]
     pub fn span(&self) -> &Span {
         &self.span
@@ -128,7 +129,8 @@ impl<T> Attempt<T> {
     ///
     /// Several calls add up, and a [delay](Item::after) counts from its call.
     /// See [`Claim::complete_and_add`](super::Claim::complete_and_add) for
-    /// the guarantee, and the guide for an example (`docs/guides/work-sets/workflows.md`).
+    /// the guarantee, and the guide for an example
+    /// ([`docs/guides/work-sets/workflows.md`](crate::manual)).
     ///
     /// # Errors
     /// `TooLarge` or `InvalidInput`, as in `complete_and_add`. `Closed` once the handler has ended.

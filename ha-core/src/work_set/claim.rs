@@ -129,7 +129,7 @@ impl<T> Claim<T> {
     ///
     /// A handler of [`run_with`](super::WorkSet::run_with) has
     /// [`add_on_completion`](super::Attempt::add_on_completion) for this. The guide shows
-    /// chains, forks and joins (`docs/guides/work-sets/workflows.md`).
+    /// chains, forks and joins ([`docs/guides/work-sets/workflows.md`](crate::manual)).
     ///
     /// # Guarantees
     /// The items are added if and only if this completion is applied, regardless of crashes. As in

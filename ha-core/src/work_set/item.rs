@@ -87,7 +87,8 @@ impl<T> Item<T> {
     }
 
     /// Sets a header: a string that each attempt receives along with the payload, such as the
-    /// context of a trace (`docs/guides/work-sets/tracing.md`). Names are compared byte by byte.
+    /// context of a trace ([`docs/guides/work-sets/tracing.md`](crate::manual)). Names are compared
+    /// byte by byte.
     pub fn header(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
         self.headers.insert(name.into(), value.into());
         self

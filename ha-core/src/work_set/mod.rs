@@ -1,7 +1,7 @@
 //! Work queues with retries, dead letters and order by key.
 //!
 //! A [`WorkSet`] holds items that are each completed once, by the worker that claims them first.
-//! The manual explains them in `docs/guides/work-sets.md`.
+//! The manual explains them in [`docs/guides/work-sets.md`](crate::manual).
 
 // This file has the handle. Its calls that write become requests to the machine in `state`, and
 // `driver` brings the answers back. Its calls that only read go to the store directly.
@@ -220,7 +220,7 @@ impl<T> WorkSet<T> {
     /// have room for. Default: 0.
     ///
     /// Use it for handlers that take less time than a request to the store. It weakens ordering and
-    /// fairness: see Prefetching (`docs/guides/work-sets/throughput.md`).
+    /// fairness: see Prefetching ([`docs/guides/work-sets/throughput.md`](crate::manual)).
     #[must_use]
     pub fn prefetch(mut self, items: usize) -> Self {
         self.policy.prefetch = items;
@@ -232,7 +232,7 @@ impl<T> WorkSet<T> {
     ///
     /// The handler still returns [`Failure::retry_after`]. A kept item stays claimed, but takes no
     /// handler until it is due. Further items, and those with a delay above ten minutes, go back to
-    /// the store. See Tracking results (`docs/guides/tracking.md`).
+    /// the store. See Tracking results ([`docs/guides/tracking.md`](crate::manual)).
     ///
     /// # Guarantees
     /// * The death of a worker counts against none of the items that it keeps. It does count
@@ -341,7 +341,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
     ///
     /// The result can be shorter than `limit` though more items are ready; then ask again. That
     /// happens if the rest does not fit into the request, or if another worker is about to take it.
-    /// A call takes one suspect (`docs/guides/work-sets/dead-letters.md`) at most.
+    /// A call takes one suspect ([`docs/guides/work-sets/dead-letters.md`](crate::manual)) at most.
     ///
     /// # Errors
     /// * `Unavailable`, or `Recovering` while the store holds back grants. Nothing was claimed.

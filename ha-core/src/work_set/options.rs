@@ -15,7 +15,7 @@ pub struct Retry {
     /// its deadline. At least 1.
     ///
     /// After half as many, each process runs the items of dead workers
-    /// one at a time (`docs/guides/work-sets/dead-letters.md`). So only the item that
+    /// one at a time ([`docs/guides/work-sets/dead-letters.md`](crate::manual)). So only the item that
     /// kills workers becomes a dead letter.
     pub max_abandons: u32,
     /// How long an item waits after its first failure. The wait doubles with each failure. It

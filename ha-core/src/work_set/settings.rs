@@ -158,7 +158,7 @@ impl<T> WorkSet<T> {
     /// * After a running item is cancelled or removed, the next one waits until its handler or its
     ///   [`Claim`](super::Claim) is dropped, its deadline passes, or its worker's session ends.
     ///
-    /// `docs/guides/keys.md` says how keys combine with the other features.
+    /// [`docs/guides/keys.md`](crate::manual) says how keys combine with the other features.
     ///
     /// # Errors
     /// `InUse` if the work-set has no keys and has items, even done ones. Otherwise as

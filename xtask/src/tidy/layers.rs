@@ -17,9 +17,9 @@ const LAYERS: &[(&str, &str)] = &[
     ("backend", "backend memory cas"),
     ("session", "metrics session"),
     ("engine", "engine report"),
-    ("recipes", "store lock election group partition slots rate work_set job acquire"),
+    ("recipes", "store lock election group registry partition slots rate work_set job acquire"),
     ("operators", "inspect steer moving"),
-    ("coordinator", "coordinator probe guide"),
+    ("coordinator", "coordinator probe guide manual"),
     ("tests", "testing"),
 ];
 

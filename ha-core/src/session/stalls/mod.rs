@@ -45,7 +45,7 @@ const WARN_EVERY: Duration = Duration::from_secs(60);
 #[non_exhaustive]
 pub struct Stall {
     /// `election`, `group`, `partitions`, `lock`, `slots`, `work-set`, `job`, `rate-limit`,
-    /// `store` or `session`.
+    /// `registry`, `store` or `session`.
     pub recipe: &'static str,
     /// The name of the election, lock, …
     pub name: String,

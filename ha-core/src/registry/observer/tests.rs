@@ -1,0 +1,97 @@
+//! The orders of events that only some stores produce.
+
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::ViewState;
+use crate::engine::{Context, Input, Machine, Output};
+use crate::group::Grace;
+use crate::names::Name;
+use crate::registry::record;
+use crate::spi::{Change, Entry, Lineage, Revision, Stamp, WatchEvent};
+use crate::time::Instant;
+
+/// The page `name` of a publication that began with `initial` pages. It has the one entry `key`.
+fn page(name: &str, created: u64, initial: usize, key: &str) -> Entry {
+    let stored = record::collection(&Name::internal("r")).key(Name::internal(name));
+    let stamp = Stamp::new(stored, Revision::new(created), Revision::new(created), Bytes::new());
+    Entry::new(stamp, record::encode("node", initial, &[(key, &Bytes::new())]), None)
+}
+
+struct Watcher(ViewState);
+
+impl Watcher {
+    fn new() -> Self {
+        Self(ViewState::new(record::collection(&Name::internal("r")), Grace::default()))
+    }
+
+    /// Returns the delivered keys, each after `+` or `-`.
+    fn feed(&mut self, input: Input<()>) -> String {
+        let numbers = AtomicU64::new(1);
+        let context =
+            Context { now: Instant::from_nanos(1), wall: Duration::ZERO, numbers: &numbers, ttl: None };
+        let mut out = Vec::new();
+        self.0.step(input, &context, &mut out);
+        let mut keys = String::new();
+        for output in out {
+            let Output::Deliver(delivery) = output else { continue };
+            for (id, entry) in delivery.entries {
+                keys.extend([if entry.is_some() { "+" } else { "-" }, &id.key]);
+            }
+        }
+        keys
+    }
+
+    fn snapshot(&mut self, revision: u64, pages: &[Entry]) -> String {
+        let revision = Revision::new(revision);
+        let event = WatchEvent::Snapshot { entries: pages.to_vec(), revision, lineage: Lineage::default() };
+        self.feed(Input::Watched { watch_id: 0, event })
+    }
+
+    fn change(&mut self, revision: u64, change: Change) -> String {
+        let revision = Revision::new(revision);
+        let event = WatchEvent::Changed { changes: vec![change], revision, lineage: Lineage::default() };
+        self.feed(Input::Watched { watch_id: 0, event })
+    }
+}
+
+#[test]
+fn all_entries_vanish_with_the_first_page_whichever_that_is() {
+    let pages = [page("s-1.0", 1, 2, "a"), page("s-1.1", 2, 2, "b"), page("s-1.2", 3, 2, "c")];
+    for first in 0..3 {
+        let mut watcher = Watcher::new();
+        assert_eq!(watcher.snapshot(3, &pages), "+a+b+c");
+        let mut remove =
+            |at: usize| watcher.change(4, Change::Removed(pages[(first + at) % 3].stamp().clone()));
+        assert_eq!([remove(0), remove(1), remove(2)], ["-a-b-c", "", ""]);
+    }
+}
+
+#[test]
+fn a_new_publication_replaces_the_old_one_once_it_is_complete() {
+    let old = page("s-1.0", 1, 1, "a");
+    let mut watcher = Watcher::new();
+    watcher.snapshot(1, std::slice::from_ref(&old));
+    assert_eq!(watcher.change(2, Change::Put(page("s-2.1", 2, 2, "b"))), "");
+    let first = page("s-2.0", 3, 2, "c");
+    assert_eq!(watcher.change(3, Change::Put(first.clone())), "-a+b+c");
+    assert_eq!(
+        watcher.change(4, Change::Removed(first.stamp().clone())),
+        "-b-c",
+        "the old one must not return"
+    );
+    assert_eq!(watcher.change(4, Change::Removed(old.stamp().clone())), "");
+}
+
+#[test]
+fn a_server_that_lags_ends_no_publication() {
+    let pages = [page("s-1.0", 1, 1, "a"), page("s-1.1", 2, 1, "b")];
+    let mut watcher = Watcher::new();
+    watcher.snapshot(2, &pages);
+    watcher.feed(Input::SessionDown);
+    assert_eq!(watcher.snapshot(1, &pages[..1]), "");
+    assert!(!watcher.change(2, Change::Put(pages[1].clone())).contains('-'));
+    assert_eq!(watcher.0.is_current, Some(true));
+}
