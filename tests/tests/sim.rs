@@ -36,6 +36,7 @@ the_first_seeds_pass! {
     moves_keep_their_invariants: Move,
     a_busy_node_keeps_its_place: Load,
     a_sick_node_harms_no_other: Sick,
+    registries_keep_their_invariants: Registry,
 }
 
 #[test]

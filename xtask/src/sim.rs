@@ -7,7 +7,7 @@ use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
 use crate::{command, executables, sample};
 
-const RECIPES: [&str; 20] = [
+const RECIPES: [&str; 21] = [
     "mutex",
     "election",
     "shared",
@@ -28,6 +28,7 @@ const RECIPES: [&str; 20] = [
     "load",
     "sick",
     "pair",
+    "registry",
 ];
 
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
@@ -47,9 +48,11 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     let from = workspace.sample().first_seed().to_string();
     for recipe in RECIPES {
         // A seed of these workloads takes three times as long as one of `work`.
-        let is_slow =
-            ["workers", "service", "keys", "cas", "fleet", "trackers", "names", "load", "sick", "pair"]
-                .contains(&recipe);
+        let is_slow = [
+            "workers", "service", "keys", "cas", "fleet", "trackers", "names", "load", "sick", "pair",
+            "registry",
+        ]
+        .contains(&recipe);
         let fresh = if is_slow { if_slow } else { fresh };
         let seeds = ["--recipe", recipe, "--from", &from, "--count", fresh];
         command::run(&mut simulation(workspace, tier, &seeds))?;

@@ -16,7 +16,7 @@ Runs the recipes in a simulated world, where a seed decides everything.
                        2,000 seeds); `zoo` is another name for this command
   --recipe NAME        run one recipe: mutex, election, shared, group, partitions, work, workers,
                        store, steering, service, keys, crashes, cas, fleet, trackers, names, move,
-                       load or sick (default: all)
+                       load, sick, pair or registry (default: all)
   --seed N             run one seed, and print its verdict
   --history            with --seed: print the history, one JSON object a line
   --from N --count N   run a batch of seeds (default: 0 and 1,000)

@@ -14,6 +14,7 @@
 //! | `lock` | mutexes, read-write locks and semaphores |
 //! | `election` | leader elections |
 //! | `group` | members, views and barriers |
+//! | `registry` | entries that live as long as their node |
 //! | `partition` | assigning and moving partitions |
 //! | `store` | the entries of the service itself |
 //! | `work_set` | work-sets and slots |
@@ -35,6 +36,7 @@ mod moving;
 mod operator;
 mod partition;
 mod rate;
+mod registry;
 mod session;
 mod store;
 mod work_set;
@@ -136,6 +138,7 @@ const RECIPES: &[&[Case]] = &[
     session::stalls::CASES,
     moving::CASES,
     backups::CASES,
+    registry::CASES,
 ];
 
 /// All cases, always in the same order.

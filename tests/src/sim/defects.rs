@@ -94,8 +94,10 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else {
-            use Subject::{Cas, Crashes, Fleet, Keys, Load, Move, Names, Pair, Sick, Trackers};
-            return ![Keys, Crashes, Cas, Fleet, Trackers, Names, Move, Load, Sick, Pair].contains(&subject);
+            use Subject::{Cas, Crashes, Fleet, Keys, Load, Move, Names, Pair, Registry, Sick, Trackers};
+            let own_defects_only =
+                [Keys, Crashes, Cas, Fleet, Trackers, Names, Move, Load, Sick, Pair, Registry];
+            return !own_defects_only.contains(&subject);
         };
         if let Some(workload) = only_workload(bug) {
             return subject == workload;
@@ -284,11 +286,23 @@ fn only_workload(bug: Bug) -> Option<Subject> {
     }
 }
 
-const LISTED: [(Subject, &[Bug]); 4] = [
+const LISTED: [(Subject, &[Bug]); 5] = [
     (Subject::Load, OF_LOAD),
     (Subject::Sick, OF_SICK),
     (Subject::Move, OF_MOVES),
     (Subject::Pair, OF_PAIRS),
+    (Subject::Registry, OF_REGISTRIES),
+];
+
+const OF_REGISTRIES: &[Bug] = &[
+    Bug::EntriesNotRepublished,
+    Bug::RegistryIgnoresRollback,
+    Bug::DeletedPageUnnoticed,
+    Bug::PageWriteOvertaken,
+    Bug::SweepOvertakesPublication,
+    Bug::OldPagesKept,
+    Bug::PartialPublicationShown,
+    Bug::EntriesVanishByPage,
 ];
 
 const OF_PAIRS: &[Bug] = &[

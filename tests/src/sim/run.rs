@@ -12,8 +12,8 @@ use super::focus::Focus;
 use super::plan::{FaultKind, Plan};
 use super::recorder::{items, steps};
 use super::workloads::{
-    cas, crashes, election, fleet, group, keys, load, moving, mutex, names, pair, partitions, service,
-    shared, sick, slots, steering, store, trackers, work, workers,
+    cas, crashes, election, fleet, group, keys, load, moving, mutex, names, pair, partitions, registry,
+    service, shared, sick, slots, steering, store, trackers, work, workers,
 };
 use super::world::cluster::{Cluster, NAMESPACE, Program};
 use crate::history::{History, Key};
@@ -63,6 +63,8 @@ pub enum Subject {
     Sick,
     /// The nodes campaign on two stores, each of which is cut off, rolled back and emptied by itself.
     Pair,
+    /// The nodes publish entries in a registry, change them, and watch those of all nodes.
+    Registry,
 }
 
 impl Subject {
@@ -88,6 +90,7 @@ impl Subject {
         Self::Load,
         Self::Sick,
         Self::Pair,
+        Self::Registry,
     ];
 
     /// The events that must occur in a large batch of this workload.
@@ -102,7 +105,7 @@ impl Subject {
             Self::Partitions => &[Counter::OF_PARTITIONS],
             Self::Work => &[Counter::OF_RECIPES, Counter::OF_WORK],
             Self::Workers => &[Counter::OF_WORKERS],
-            Self::Store | Self::Load | Self::Sick => &[],
+            Self::Store | Self::Load | Self::Sick | Self::Registry => &[],
             Self::Steering => &[Counter::OF_STEERING],
             Self::Service => &[Counter::OF_SERVICE],
             Self::Keys => &[Counter::OF_KEYS],
@@ -173,6 +176,7 @@ impl Subject {
             Self::Load => scenes.load.program(),
             Self::Sick => scenes.sick.program(),
             Self::Pair => scenes.pair.program(),
+            Self::Registry => registry::program(),
         }
     }
 
@@ -206,6 +210,7 @@ impl Subject {
             | Self::Sick
             | Self::Pair => &[],
             Self::Store => &[store::OWNED],
+            Self::Registry => &[registry::PAGES],
             Self::Load => {
                 &[&["lock", load::NAME], &["lock", load::NAME, "record"], &["election", load::NAME, "record"]]
             }
@@ -241,6 +246,7 @@ impl Subject {
             Self::Load => "load",
             Self::Sick => "sick",
             Self::Pair => "pair",
+            Self::Registry => "registry",
         }
     }
 }
@@ -338,6 +344,7 @@ fn plan(subject: Subject, seed: u64, settings: Settings) -> Plan {
         Subject::Load => load::Load::new(seed).shape(&mut plan),
         Subject::Sick => sick::Sick::new(seed).shape(&mut plan),
         Subject::Pair => pair::shape(&mut plan),
+        Subject::Registry => plan = plan.without_faults_if_chosen(),
         _ => {}
     }
     // These seeds include none that the tests keep for a defect.
@@ -379,8 +386,8 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     if subject == Subject::Work {
         cluster.check_numbers();
     }
-    // In these workloads, members and workers keep their entries until the end.
-    if ![Subject::Group, Subject::Partitions, Subject::Work].contains(&subject) {
+    // In these workloads, members, workers and publishers keep their entries until the end.
+    if ![Subject::Group, Subject::Partitions, Subject::Work, Subject::Registry].contains(&subject) {
         find_leftovers(&cluster, subject);
     }
     let (history, mut violations) = cluster.recorder.finish();

@@ -9,7 +9,9 @@ use ha_core::{Coordinator, ErrorKind, LossReason};
 use tokio::task::JoinSet;
 
 use super::{TRIES, best_leads, campaign_in};
-use crate::fixtures::{Context, Protected, Stopwatch, candidates, leader_entry};
+use crate::cases::common::{COMMITS, SLOW, lose_reply_or_delay};
+use crate::faults::Fault;
+use crate::fixtures::{Context, Protected, Stopwatch, candidates, leader_entry, name};
 use crate::timed_out;
 use crate::verbs::refused;
 
@@ -31,6 +33,8 @@ crate::case::cases! {
     a_node_without_the_capability_cannot_stand { guarantee: "G68" }
     too_long_an_address_is_a_clear_error { guarantee: "G68" }
     elections_of_different_names_have_leaders_of_their_own { guarantee: "G60" }
+    each_node_can_ask_who_leads { guarantee: "G415" }
+    of_two_tries_with_lost_and_late_replies_one_leads { guarantee: "G415", needs: [COMMITS, SLOW] }
 }
 
 async fn the_only_candidate_leads(cx: Context) {
@@ -295,4 +299,33 @@ async fn elections_of_different_names_have_leaders_of_their_own(cx: Context) {
         leaderships.push(cx.within("the node is elected", 20, election.campaign()).await.unwrap());
     }
     assert!(leaderships.iter().all(|leadership| leadership.is_valid()));
+}
+
+async fn each_node_can_ask_who_leads(cx: Context) {
+    let (one, two) = (cx.node("one").await, cx.node("two").await);
+    let (leading, asking) = (one.election("timers").unwrap(), two.election("timers").unwrap());
+    assert_eq!(asking.leader().await.unwrap(), None);
+    let leadership = cx.within("the node is elected", 20, leading.try_campaign()).await.unwrap().unwrap();
+    let term = Some(leadership.token());
+    assert_eq!(leading.leader().await.unwrap().map(|leader| leader.term), term);
+    cx.until("the other node knows", 20, async || asking.leader().await.unwrap().map(|it| it.term) == term)
+        .await;
+    assert!(asking.try_campaign().await.unwrap().is_none());
+    leadership.resign().await.unwrap();
+    assert_eq!(leading.leader().await.unwrap(), None);
+}
+
+async fn of_two_tries_with_lost_and_late_replies_one_leads(cx: Context) {
+    let (one, two, judge) = (cx.node("one").await, cx.node("two").await, cx.session().await);
+    let (first, second) = (one.election("timers").unwrap(), two.election("timers").unwrap());
+    cx.inject(Fault::Slow(name("two"), cx.ttl() / 50)).await;
+    for round in 0..4 {
+        lose_reply_or_delay(&cx, ["one", "two"][round / 2], round).await;
+        let tries =
+            async { tokio::try_join!(Box::pin(first.try_campaign()), Box::pin(second.try_campaign())) };
+        let (of_first, of_second) = cx.within("both tries end", 40, tries).await.unwrap();
+        of_first.xor(of_second).expect("exactly one node must lead").resign().await.unwrap();
+        let is_empty = async || candidates(&*judge, "timers").await.is_empty() && leader_entry(&*judge, "timers").await.is_none();
+        cx.until("no node stands or leads", 20, is_empty).await;
+    }
 }

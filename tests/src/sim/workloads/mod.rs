@@ -22,6 +22,7 @@ pub(super) mod mutex;
 pub(super) mod names;
 pub(super) mod pair;
 pub(super) mod partitions;
+pub(super) mod registry;
 pub(super) mod service;
 pub(super) mod shared;
 pub(super) mod sick;
