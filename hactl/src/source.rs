@@ -2,6 +2,8 @@
 //!
 //! A watch only reports *that* something changed. The value always comes from a new read, which
 //! fails during a store outage. So a stale or partial view is never mistaken for the current one.
+//! A registry is too large to read after each change. Its value is the view of the watch, and
+//! reading it fails unless that is current.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -14,7 +16,7 @@ use ha::group::Changes;
 use ha::inspect::ElectionInfo;
 use ha::spi::Page;
 use ha::store::Watch;
-use ha::{Coordinator, Error, ErrorKind};
+use ha::{Coordinator, Error, ErrorKind, registry};
 use serde_json::{Map, Value, json};
 
 use crate::output;
@@ -32,6 +34,11 @@ pub(crate) enum Source {
     },
     /// The texts of all entries, by name.
     Collection(String),
+    /// The entries with a prefix, sorted by key and node. Their values are as in `Entry`.
+    Registry {
+        name: String,
+        prefix: String,
+    },
     Lock(String),
     WorkSet(String),
     /// The value of the rollout that a renderer follows. Only that renderer knows it, so reading
@@ -67,6 +74,7 @@ impl Source {
                 node.store().collection(collection)?.get(name).await?.map(|entry| text(entry.value())).into()
             }
             Self::Collection(name) => collection(node, name).await?.into(),
+            Self::Registry { name, prefix } => published(node, name, prefix).await?,
             Self::Lock(name) => output::json(&node.inspect().lock(name).await?.found),
             Self::WorkSet(name) => output::json(&node.inspect().work_set(name).await?.found),
             Self::Rollout => Value::Null,
@@ -84,6 +92,7 @@ impl Source {
                 Alarm::Store(node.store().collection(collection)?.watch_entry(name)?)
             }
             Self::Collection(name) => Alarm::Store(node.store().collection(name)?.watch()),
+            Self::Registry { name, prefix } => Alarm::Registry(node.registry(name)?.watch(prefix)),
             Self::Lock(_) | Self::WorkSet(_) | Self::Rollout => Alarm::None,
         })
     }
@@ -96,6 +105,8 @@ impl fmt::Display for Source {
             Self::Leader(name) => write!(f, "leader {name:?}"),
             Self::Entry { collection, name } => write!(f, "entry {name:?} of {collection:?}"),
             Self::Collection(name) => write!(f, "collection {name:?}"),
+            Self::Registry { name, prefix } if prefix.is_empty() => write!(f, "registry {name:?}"),
+            Self::Registry { name, prefix } => write!(f, "prefix {prefix:?} of registry {name:?}"),
             Self::Lock(name) => write!(f, "lock {name:?}"),
             Self::WorkSet(name) => write!(f, "work-set {name:?}"),
             Self::Rollout => f.write_str("the value of a roll-out, which needs --rollout"),
@@ -110,6 +121,7 @@ pub(crate) enum Alarm {
     Group(Changes, Watch),
     Leader(LeaderObserver),
     Store(Watch),
+    Registry(registry::Watch),
     /// The source has no watch, and must be polled.
     None,
 }
@@ -124,6 +136,7 @@ impl Alarm {
             },
             Self::Leader(observer) => observer.next().await.is_some(),
             Self::Store(watch) => watch.next().await.is_some(),
+            Self::Registry(watch) => watch.next().await.is_some(),
             Self::None => false,
         };
         if !has_rung {
@@ -160,6 +173,18 @@ async fn collection(node: &Coordinator, name: &str) -> Result<Map<String, Value>
             None => return Ok(all),
         }
     }
+}
+
+async fn published(node: &Coordinator, name: &str, prefix: &str) -> Result<Value, Error> {
+    let view = node.registry(name)?.view(prefix).await?;
+    if !view.is_current() {
+        return Err(Error::new(ErrorKind::Unavailable, "read registry")
+            .on(format_args!("{name:?}"))
+            .because("the store is away, or some nodes have not yet returned from its outage"));
+    }
+    let describe =
+        |it: &registry::Entry| json!({ "key": it.key(), "node": it.node(), "value": text(it.value()) });
+    Ok(view.entries().iter().map(describe).collect())
 }
 
 fn text(bytes: &[u8]) -> Value {

@@ -20,7 +20,8 @@ use crate::{guard, output};
 pub(crate) struct Options {
     #[arg(ignore_case = true)]
     kind: Kind,
-    /// The name to watch; for the key-value store, COLLECTION or COLLECTION/NAME
+    /// The name to watch; for the key-value store, COLLECTION or COLLECTION/NAME; for a registry,
+    /// NAME or NAME/PREFIX
     #[arg(value_parser = name)]
     name: String,
     /// How often to poll when no change is reported; default: 1s for locks and work-sets, else 10s
@@ -40,6 +41,7 @@ enum Kind {
     Leader,
     Group,
     Lock,
+    Registry,
     Store,
     WorkSet,
 }
@@ -89,6 +91,10 @@ fn source(kind: Kind, name: String) -> Source {
         Kind::Group => Source::Group(name),
         Kind::Lock => Source::Lock(name),
         Kind::WorkSet => Source::WorkSet(name),
+        Kind::Registry => {
+            let (name, prefix) = name.split_once('/').unwrap_or((&name, ""));
+            Source::Registry { name: name.into(), prefix: prefix.into() }
+        }
         Kind::Store => match name.split_once('/') {
             Some((collection, name)) => Source::Entry { collection: collection.into(), name: name.into() },
             None => Source::Collection(name),
@@ -110,16 +116,16 @@ fn show(settings: &Settings, mut object: Value, text: &str) -> Result<()> {
 
 fn describe(source: &Source, value: &Value) -> String {
     let word = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let nodes = |list: &Value| {
-        let node =
-            |it: &Value| word(&it["node"]) + if it["available"] == false { " (not available)" } else { "" };
-        let nodes: Vec<String> = list.as_array().into_iter().flatten().map(node).collect();
-        if nodes.is_empty() { "none".into() } else { nodes.join(", ") }
-    };
+    let node =
+        |it: &Value| word(&it["node"]) + if it["available"] == false { " (not available)" } else { "" };
+    let nodes = |list: &Value| join(list, node);
     match source {
         _ if value.is_null() => "none".into(),
         Source::Leader(_) => format!("{} with token {}", word(&value["node"]), value["token"]),
         Source::Group(_) => nodes(value),
+        Source::Registry { .. } => {
+            join(value, |it| format!("{}={} ({})", word(&it["key"]), word(&it["value"]), word(&it["node"])))
+        }
         Source::Lock(_) => {
             format!("holds: {}; waits: {}", nodes(&value["holders"]), nodes(&value["waiters"]))
         }
@@ -128,6 +134,11 @@ fn describe(source: &Source, value: &Value) -> String {
             .join(", "),
         Source::Entry { .. } | Source::Collection(_) | Source::Rollout => word(value),
     }
+}
+
+fn join(list: &Value, describe: impl Fn(&Value) -> String) -> String {
+    let texts: Vec<String> = list.as_array().into_iter().flatten().map(describe).collect();
+    if texts.is_empty() { "none".into() } else { texts.join(", ") }
 }
 
 async fn execute(settings: &Settings, line: &CommandLine, state: &Value) -> Result<()> {

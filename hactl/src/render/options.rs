@@ -36,7 +36,8 @@ pub(crate) struct Options {
     /// Renders once nothing has changed for the first duration, and after the second at the latest
     #[arg(long, value_name = "QUIET[..LATEST]", value_parser = settle, default_value = "2s..10s")]
     pub(super) settle: Settle,
-    /// Leaves the file unchanged while the group has fewer members; default: 1 for each group
+    /// Leaves the file unchanged while the group has fewer members, or the registry of that name
+    /// fewer entries; default: 1 for each
     #[arg(long, value_name = "GROUP=COUNT", value_parser = minimum)]
     pub(super) min: Vec<(String, u32)>,
     /// Allows a template with empty output to empty its file

@@ -33,6 +33,7 @@ mod partitions;
 mod permits;
 mod problems;
 mod promises;
+mod registries;
 mod released;
 mod released_routes;
 mod render;
@@ -138,6 +139,7 @@ fn main() -> ExitCode {
         ("permits", permits::SCENARIOS),
         ("problems", problems::SCENARIOS),
         ("promises", promises::SCENARIOS),
+        ("registries", registries::SCENARIOS),
         ("released", released::SCENARIOS),
         ("released", released_routes::SCENARIOS),
         ("render", render::SCENARIOS),

@@ -25,7 +25,7 @@ pub(super) struct Run {
     pub(super) values: Arc<Values>,
     pub(super) minimums: Vec<(String, u32)>,
     pub(super) unread: Option<Source>,
-    /// Why a group is too small.
+    /// Why a group or a registry is too small.
     pub(super) too_few: Option<String>,
     /// The missing values that the template requested, latest first.
     pub(super) missed: Vec<String>,
@@ -46,6 +46,10 @@ impl Functions {
         environment.add_function("members", move |group: String| it.members(group, false));
         let it = self.clone();
         environment.add_function("available", move |group: String| it.members(group, true));
+        let it = self.clone();
+        environment.add_function("published", move |name: String, prefix: Option<String>| {
+            it.published(&name, prefix.unwrap_or_default())
+        });
         let it = self.clone();
         environment.add_function("leader", move |name: String| it.leader(name));
         let it = self.clone();
@@ -71,15 +75,42 @@ impl Functions {
         let convert =
             |it: &serde_json::Value| self.record(it, format!("member {} of group {group:?}", it["node"]));
         let members: Vec<_> = all.as_array().into_iter().flatten().filter(is_wanted).map(convert).collect();
+        let which = if only_available { "available members" } else { "members" };
+        self.check_minimum(&group, members.len(), format_args!("group {group:?}"), which)?;
+        Ok(members.into())
+    }
+
+    fn published(&self, registry: &str, prefix: String) -> Result<Value, Error> {
+        let source = Source::Registry { name: registry.to_owned(), prefix };
+        let convert = |entry: &serde_json::Value| {
+            let name = format!("entry {} of node {} in {source}", entry["key"], entry["node"]);
+            let fields = BTreeMap::from([
+                ("key".to_owned(), Serde(&entry["key"]).into()),
+                ("node".to_owned(), Serde(&entry["node"]).into()),
+                ("value".to_owned(), self.text(source::bytes(&entry["value"]), &name)),
+            ]);
+            Value::from_object(Record { fields, name, functions: self.clone() })
+        };
+        let entries: Vec<_> = self.read(&source)?.as_array().into_iter().flatten().map(convert).collect();
+        self.check_minimum(registry, entries.len(), &source, "entries")?;
+        Ok(entries.into())
+    }
+
+    /// Fails if `count` is below the `--min` of the group or registry `name`.
+    fn check_minimum(
+        &self,
+        name: &str,
+        count: usize,
+        subject: impl Display,
+        unit: &str,
+    ) -> Result<(), Error> {
         let mut run = self.lock();
-        let least = run.minimums.iter().rfind(|(name, _)| *name == group).map_or(1, |(_, least)| *least);
-        if members.len() < least as usize {
-            let (count, which) =
-                (members.len(), if only_available { "available members" } else { "members" });
-            run.too_few = Some(format!("group {group:?} has {count} {which} and needs {least}; see --min"));
+        let least = run.minimums.iter().rfind(|(other, _)| other == name).map_or(1, |(_, least)| *least);
+        if count < least as usize {
+            run.too_few = Some(format!("{subject} has {count} {unit} and needs {least}; see --min"));
             return Err(ErrorKind::InvalidOperation.into());
         }
-        Ok(members.into())
+        Ok(())
     }
 
     fn leader(&self, election: String) -> Result<Value, Error> {

@@ -37,7 +37,8 @@ const FUEL: u64 = 20_000_000;
 /// pages that a template touches use memory.
 const STACK_BYTES: usize = 128 << 20;
 
-const KNOWN: &str = "a template knows members, available, leader, get, list, rollout, env and node";
+const KNOWN: &str =
+    "a template knows members, available, published, leader, get, list, rollout, env and node";
 
 /// The values read in one pass. All templates of the pass see the same values.
 pub(super) type Values = BTreeMap<Source, serde_json::Value>;
