@@ -29,6 +29,7 @@ mod partition;
 mod password;
 mod planner;
 mod rate;
+mod registry;
 mod runner;
 mod store;
 mod testing;
@@ -52,6 +53,7 @@ mod _native {
         partition::{Ownership, Partitions},
         password::PasswordRequest,
         rate::RateLimit,
+        registry::Registry,
         runner::{Outcome, Runner},
         store::{Collection, Entry, Transaction},
         testing::{crash, expire, set_cut},

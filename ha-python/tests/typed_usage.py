@@ -21,6 +21,8 @@ def blocking() -> None:
             assert_type(term, hatk.Term)
         for change in node.group("a").changes():
             assert_type(change, hatk.Change)
+        for news in node.registry("a").watch("b/"):
+            assert_type(news.published[0].text, str)
         assert_type(node.store["a"].get("b"), "hatk.Entry[bytes] | None")
         assert_type(node.election("a").leading(), "hatk.Grant | None")
         node.work_set("a").run(handler, concurrency=2)

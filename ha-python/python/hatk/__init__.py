@@ -41,6 +41,7 @@ from ._node import Connecting, Event, Health, Node, Stall, connect, notify_syste
 from ._operators import Inspector, Steering
 from ._partitions import NamedPartition, NamedPartitions, Partition, Partitions
 from ._rate import RateLimit
+from ._registry import Registry, RegistryChange, RegistryEntry, RegistryView
 from ._store import Collection, Entry, Store, Transaction
 from ._values import Duration
 from ._waiting import Async, Blocking
@@ -89,6 +90,10 @@ __all__ = [
     "Predecessor",
     "Profile",
     "RateLimit",
+    "Registry",
+    "RegistryChange",
+    "RegistryEntry",
+    "RegistryView",
     "RetryLater",
     "Run",
     "RwLock",

@@ -25,6 +25,7 @@ from ._locks import Lock, MultiGrant, RwLock, Slot, Slots
 from ._operators import Inspector, Steering
 from ._partitions import NamedPartitions, Partitions, deployment_of, moves_of, planner_of
 from ._rate import RateLimit
+from ._registry import Registry
 from ._store import Store
 from ._values import Duration, list_of, span, whole
 from ._waiting import ASYNC, BLOCKING, Async, Blocking
@@ -319,6 +320,10 @@ class Node(Handle[M]):
     def group(self, name: str) -> Group[M]:
         """The group of this name. It need not be created."""
         return Group(self, f"group {name!r}", _native.Group(self._node, name))
+
+    def registry(self, name: str) -> Registry[M]:
+        """The registry of this name, whose entries live as long as their nodes."""
+        return Registry(self, name)
 
     def partitions(
         self,
