@@ -9,9 +9,10 @@ use crate::{command, executables};
 
 /// The Cargo examples, each with texts that it must print, and how often. The test program `short`
 /// checks the order and the tokens of the first two.
-const RECIPES: [(&str, &[(&str, usize)]); 5] = [
+const RECIPES: [(&str, &[(&str, usize)]); 6] = [
     ("election", &[("box-1 leads, token", 1), ("box-2 leads, token", 1)]),
     ("locks", &[("counted to 15", 1)]),
+    ("discovery", &[("add models/small", 2), ("add models/large", 1), ("remove", 2), ("10.0.0.2", 1)]),
     ("membership", &[(r#"["10.0.0.1:8080"]"#, 1), (r#"", "10."#, 1), (r#"["10.0.0.2:8080"]"#, 1)]),
     ("partitions", &[("box-1 starts", 4), ("box-2 starts", 4), ("box-1 hands over", 4)]),
     (
