@@ -21,7 +21,7 @@ mod watch;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use serde::Serialize;
 
 pub use view::{Change, Entry, View};
@@ -116,13 +116,16 @@ impl Registry {
     /// stored, and waits through outages for that.
     ///
     /// A key has 1 to 200 bytes, without control characters or spaces at its ends. Publishing the
-    /// same value again sends nothing.
+    /// same value again sends nothing. Neither does a call while a shutdown lets the work finish.
+    ///
+    /// A [`list`](Self::list) shows the entry once the call has returned. A view follows a moment
+    /// later, also in this process.
     ///
     /// # Errors
     /// * `InvalidInput` for an invalid key, and `TooLarge` beyond the limits of [`Registry`].
     ///   Nothing is changed.
     /// * `Unsupported` on an observer.
-    /// * `Closed` once a shutdown has begun.
+    /// * `Closed` after a shutdown.
     /// * The error of a store that is full or denies the write, with the effect
     ///   [`Unknown`](crate::Effect::Unknown). The node keeps trying until the entry is withdrawn.
     ///
@@ -135,12 +138,13 @@ impl Registry {
     /// Publishes `value` as JSON. Readers parse it with [`Entry::json`].
     ///
     /// # Errors
-    /// As [`publish`](Self::publish); `InvalidInput` for a value that cannot be written as JSON.
+    /// As [`publish`](Self::publish); `InvalidInput` for a value that JSON cannot hold, such as NaN.
     ///
     /// # Cancel safety
     /// As [`publish`](Self::publish).
     pub async fn publish_json(&self, key: &str, value: &impl Serialize) -> Result<(), Error> {
-        let json = serde_json::to_vec(value).map_err(|error| {
+        let mut json = BytesMut::new();
+        crate::json::write(&mut json, value).map_err(|error| {
             refusal(ErrorKind::InvalidInput, self.engine.name())
                 .because(format_args!("the value of {key:?} cannot be written as JSON: {error}"))
         })?;
@@ -162,6 +166,9 @@ impl Registry {
     ) -> Result<(), Error> {
         let values = entries.into_iter().map(|(key, value)| self.check(key.as_ref(), value.into()));
         let values: Values = values.collect::<Result<_, _>>()?;
+        if self.engine.shared().is_closing() {
+            return Err(closed(PUBLISH, self.name()));
+        }
         self.change(PUBLISH, |caller| Request::Publish { caller, values }).await
     }
 

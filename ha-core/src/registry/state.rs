@@ -106,7 +106,6 @@ enum Sweep {
 #[derive(Debug)]
 struct Waiter {
     caller: u64,
-    is_withdrawal: bool,
     pages: Vec<PageVersion>,
 }
 
@@ -148,7 +147,8 @@ impl Machine for State {
                 out.push(Output::Reconciled);
             }
             Input::SessionDown => self.on_session_down(out),
-            Input::Closing => self.on_closing(out),
+            // This is the start of a shutdown, so clients stop coming while the work still finishes.
+            Input::Closing => self.layout.remove(&Keys::Prefix(String::new())),
             Input::SessionUp { .. } | Input::Tick => {}
         }
         self.advance(context, out);
@@ -198,31 +198,23 @@ impl State {
     // Changes of the layout -----------------------------------------------------------------------
 
     fn on_publish(&mut self, caller: u64, values: Values, out: &mut Outputs) {
-        let total = self.layout.total_with(&values);
         if self.session.is_closing() {
-            return answer(caller, Err(self.shuts_down()), out);
+            // An error would end the caller's `try_join!`, and with it the work that may still finish.
+            return answer(caller, Ok(()), out);
         }
+        let total = self.layout.total_with(&values);
         if !total.is_allowed() {
             return answer(caller, Err(self.too_large(total)), out);
         }
         let pages = values.into_iter().map(|(key, value)| self.layout.put(key, value)).collect();
-        self.waiters.push(Waiter { caller, is_withdrawal: false, pages });
+        self.waiters.push(Waiter { caller, pages });
     }
 
     fn on_withdraw(&mut self, caller: u64, keys: &Keys) {
         self.layout.remove(keys);
         // An earlier call may have withdrawn these keys, and its write may still be under way.
         let pages = self.layout.withdrawals().collect();
-        self.waiters.push(Waiter { caller, is_withdrawal: true, pages });
-    }
-
-    /// Withdraws all entries at the start of a shutdown, so that clients stop coming.
-    fn on_closing(&mut self, out: &mut Outputs) {
-        self.layout.remove(&Keys::Prefix(String::new()));
-        let publishers: Vec<_> = self.waiters.extract_if(.., |waiter| !waiter.is_withdrawal).collect();
-        for waiter in publishers {
-            answer(waiter.caller, Err(self.shuts_down()), out);
-        }
+        self.waiters.push(Waiter { caller, pages });
     }
 
     /// The pages have ended with the session. The layout stays, so the next session publishes it.
@@ -468,10 +460,6 @@ impl State {
         if is_deleted && !planted(Bug::DeletedPageUnnoticed) {
             self.abandon_publication(out);
         }
-    }
-
-    fn shuts_down(&self) -> Error {
-        super::refusal(ErrorKind::Closed, &self.registry).because("the coordinator shuts down")
     }
 
     fn too_large(&self, total: Total) -> Error {

@@ -221,8 +221,10 @@ async fn a_shutdown_withdraws_the_entries_while_work_still_runs(cx: Context) {
     let guard = node.mutex("work").unwrap().acquire().await.unwrap();
     let work = async {
         assert_eq!(next_change(&cx, &mut watch).await.withdrawn.len(), 200);
-        assert_eq!(registry(&node).publish("late", "").await.unwrap_err().kind(), ErrorKind::Closed);
+        // An error would end the `try_join!` of a service, and with it the work.
+        registry(&node).publish("late", "").await.unwrap();
         registry(&node).withdraw("api/0000").await.unwrap();
+        assert_eq!(registry(&node).list("").await.unwrap(), []);
         drop(guard);
     };
     tokio::join!(node.shutdown(cx.ttl() * 40), work).0.in_time();
@@ -351,6 +353,7 @@ async fn calls_beyond_the_limits_fail_and_change_nothing(cx: Context) {
     {
         assert_eq!(refusal(many(count, bytes)).await.kind(), ErrorKind::TooLarge, "{count} of {bytes} bytes");
     }
+    assert_eq!(publishing.publish_json("load", &f64::NAN).await.unwrap_err().kind(), ErrorKind::InvalidInput);
     assert_eq!(publishing.list("").await.unwrap(), []);
 
     publishing.publish_all(many(Registry::MAX_ENTRIES, 1)).await.unwrap();

@@ -325,7 +325,9 @@ async fn of_two_tries_with_lost_and_late_replies_one_leads(cx: Context) {
             async { tokio::try_join!(Box::pin(first.try_campaign()), Box::pin(second.try_campaign())) };
         let (of_first, of_second) = cx.within("both tries end", 40, tries).await.unwrap();
         of_first.xor(of_second).expect("exactly one node must lead").resign().await.unwrap();
-        let is_empty = async || candidates(&*judge, "timers").await.is_empty() && leader_entry(&*judge, "timers").await.is_none();
+        let is_empty = async || {
+            candidates(&*judge, "timers").await.is_empty() && leader_entry(&*judge, "timers").await.is_none()
+        };
         cx.until("no node stands or leads", 20, is_empty).await;
     }
 }
