@@ -70,7 +70,8 @@ impl RollbackState {
             known = self.revision,
             revision,
             "the store went back: was it restored from a backup, or rebuilt? all grants are given up, \
-             and new ones are held back; raise the base of the tokens, or restore with a higher revision"
+             and new ones are held back; raise the base of the tokens and restart the nodes, or restore \
+             with a higher revision"
         );
         self.barrier = self.barrier.max(self.revision);
         self.revision = revision;
