@@ -1,5 +1,6 @@
 //! `hactl watch`: prints a state whenever it changes, or gives it to a command.
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::IsTerminal;
 use std::os::unix::process::ExitStatusExt;
@@ -76,8 +77,14 @@ async fn follow(settings: Settings, options: Options) -> Result<()> {
                 executed.clone_from(&state);
             }
         } else if shown.as_ref() != Some(&state) {
-            let text = state.as_ref().map_or_else(|| "unknown".into(), |value| describe(&source, value));
-            show(&settings, object(&state), &text)?;
+            let lines = match (&state, &source) {
+                (None, _) => vec!["unknown".into()],
+                (Some(entries), Source::Registry { .. }) => {
+                    differences(shown.as_ref().and_then(Option::as_ref), entries)
+                }
+                (Some(value), _) => vec![describe(&source, value)],
+            };
+            show(&settings, object(&state), &lines)?;
         }
         let pause = if state.is_some() { every } else { every.min(Duration::from_secs(1)) };
         shown = Some(state);
@@ -107,38 +114,57 @@ fn object(state: &Option<Value>) -> Value {
 }
 
 /// Text for a pipe or a file has no timestamp, because scripts compare whole lines.
-fn show(settings: &Settings, mut object: Value, text: &str) -> Result<()> {
+fn show(settings: &Settings, mut object: Value, lines: &[String]) -> Result<()> {
     let now = jiff::Timestamp::now();
     object["time"] = format!("{now:.3}").into();
     let time = if std::io::stdout().is_terminal() { format!("{now:.3} ") } else { String::new() };
-    output::show(settings.flags.json, object, format_args!("{time}{}", Visible(text)))
+    let lines: Vec<_> = lines.iter().map(|line| format!("{time}{}", Visible(line))).collect();
+    output::show(settings.flags.json, object, lines.join("\n"))
+}
+
+/// A line for each entry of a registry that is new, changed or gone. Its whole state is too long for one.
+fn differences(before: Option<&Value>, now: &Value) -> Vec<String> {
+    let by_id = |entries: Option<&Value>| -> BTreeMap<_, _> {
+        let entries = entries.and_then(Value::as_array).into_iter().flatten();
+        entries.map(|it| ((word(&it["key"]), word(&it["node"])), word(&it["value"]))).collect()
+    };
+    let before = by_id(before);
+    let now = by_id(Some(now));
+    let gone = before.keys().filter(|id| !now.contains_key(id));
+    let put = now.iter().filter(|(id, value)| before.get(id) != Some(value));
+    let mut lines: Vec<_> = gone.map(|(key, node)| format!("- {key} ({node})")).collect();
+    lines.extend(put.map(|((key, node), value)| format!("+ {key} ({node}) {value}")));
+    if now.is_empty() {
+        lines.push("none".into());
+    }
+    lines
+}
+
+fn word(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
 fn describe(source: &Source, value: &Value) -> String {
-    let word = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let node =
-        |it: &Value| word(&it["node"]) + if it["available"] == false { " (not available)" } else { "" };
-    let nodes = |list: &Value| join(list, node);
+    let nodes = |list: &Value| {
+        let node =
+            |it: &Value| word(&it["node"]) + if it["available"] == false { " (not available)" } else { "" };
+        let nodes: Vec<String> = list.as_array().into_iter().flatten().map(node).collect();
+        if nodes.is_empty() { "none".into() } else { nodes.join(", ") }
+    };
     match source {
         _ if value.is_null() => "none".into(),
         Source::Leader(_) => format!("{} with token {}", word(&value["node"]), value["token"]),
         Source::Group(_) => nodes(value),
-        Source::Registry { .. } => {
-            join(value, |it| format!("{}={} ({})", word(&it["key"]), word(&it["value"]), word(&it["node"])))
-        }
         Source::Lock(_) => {
             format!("holds: {}; waits: {}", nodes(&value["holders"]), nodes(&value["waiters"]))
         }
         Source::WorkSet(_) => ["ready", "claimed", "done", "dead"]
             .map(|state| format!("{} {state}", value["counts"][state]))
             .join(", "),
-        Source::Entry { .. } | Source::Collection(_) | Source::Rollout => word(value),
+        Source::Entry { .. } | Source::Collection(_) | Source::Registry { .. } | Source::Rollout => {
+            word(value)
+        }
     }
-}
-
-fn join(list: &Value, describe: impl Fn(&Value) -> String) -> String {
-    let texts: Vec<String> = list.as_array().into_iter().flatten().map(describe).collect();
-    if texts.is_empty() { "none".into() } else { texts.join(", ") }
 }
 
 async fn execute(settings: &Settings, line: &CommandLine, state: &Value) -> Result<()> {

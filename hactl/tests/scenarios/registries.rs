@@ -51,7 +51,7 @@ fn a_watch_shows_the_entries_of_its_prefix(site: &Site) {
     let one = Publisher::start(site, "one");
     one.publish("db", b"caf\xe9");
     one.publish("api/a", b"10.0.0.1:80");
-    site.wait_for_text("text", "api/a=10.0.0.1:80 (one)\n");
+    site.wait_for_text("text", "none\n+ api/a (one) 10.0.0.1:80\n");
     site.wait_for_text("json", "api/a");
     let last: Value = serde_json::from_str(site.lines("json").last().unwrap()).unwrap();
     let expected = json!([
@@ -59,8 +59,10 @@ fn a_watch_shows_the_entries_of_its_prefix(site: &Site) {
         { "key": "db", "node": "one", "value": { "base64": "Y2Fm6Q==" } },
     ]);
     assert_eq!(last["value"], expected);
+    one.publish("api/b", b"2");
+    site.wait_for_text("text", ":80\n+ api/b (one) 2\n");
     one.stop();
-    site.wait_for_text("text", "(one)\nnone\n");
+    site.wait_for_text("text", " 2\n- api/a (one)\n- api/b (one)\nnone\n");
 }
 
 fn a_file_follows_the_entries_and_outlives_the_last_one(site: &Site) {
@@ -77,7 +79,7 @@ fn a_file_follows_the_entries_and_outlives_the_last_one(site: &Site) {
     site.wait("both entries", || site.read("out") == "api/a one {{ 1 }}\napi/a two 2\n");
     one.stop();
     site.wait("one entry", || site.read("out") == "api/a two 2\n");
-    site.write("lb.log", "");
+    std::fs::write(site.path("lb.log"), "").unwrap();
     two.stop();
     site.wait_for_text("lb.log", "has 0 entries");
     assert_eq!(site.read("out"), "api/a two 2\n");
