@@ -10,7 +10,7 @@ def test_entries_are_listed_by_prefix_and_end_with_their_node(cluster):
     with cluster.connect("one") as node:
         services = node.registry("services")
         services.publish_all({f"api/{number:04}": "é" for number in range(2_000)})
-        services.publish("db", b"\xff")
+        services.publish_all([("db", b"\xff")])
         services.publish_json("cache", {"port": 6379})
         assert reader.entries("db") == [hatk.RegistryEntry("db", "one", b"\xff")]
         assert reader.entries("cache")[0].json() == {"port": 6379}

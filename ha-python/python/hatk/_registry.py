@@ -81,10 +81,13 @@ class Registry(Handle[M]):
 
     @waits
     async def publish_all(
-        self, entries: Mapping[str, str | bytes], *, timeout: Duration | None = None
+        self,
+        entries: Mapping[str, str | bytes] | Iterable[tuple[str, str | bytes]],
+        *,
+        timeout: Duration | None = None,
     ) -> None:
         """Publishes several entries with few writes. The node's other entries stay."""
-        pairs = [(key, _to_bytes(value)) for key, value in entries.items()]
+        pairs = [(key, _to_bytes(value)) for key, value in dict(entries).items()]
         await self._change(self._registry.publish(pairs), timeout)
 
     @waits
