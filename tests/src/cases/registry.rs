@@ -218,16 +218,19 @@ async fn a_shutdown_withdraws_the_entries_while_work_still_runs(cx: Context) {
     let (node, watching) = (cx.node("node").await, cx.node("watching").await);
     publish_many(&node, "api", 200).await;
     let mut watch = watch_from(&cx, &watching, 200).await;
-    let guard = node.mutex("work").unwrap().acquire().await.unwrap();
-    let work = async {
+    let mut has_finished = false;
+    let work = node.serve(async {
         assert_eq!(next_change(&cx, &mut watch).await.withdrawn.len(), 200);
         // An error would end the `try_join!` of a service, and with it the work.
-        registry(&node).publish("late", "").await.unwrap();
-        registry(&node).withdraw("api/0000").await.unwrap();
-        assert_eq!(registry(&node).list("").await.unwrap(), []);
-        drop(guard);
-    };
-    tokio::join!(node.shutdown(cx.ttl() * 40), work).0.in_time();
+        registry(&node).publish("late", "").await?;
+        registry(&node).withdraw("api/0000").await?;
+        assert_eq!(registry(&node).list("").await?, []);
+        has_finished = true;
+        Ok::<_, ha_core::Error>(())
+    });
+    let (served, shut_down) = tokio::join!(biased; work, node.shutdown(cx.ttl() * 40));
+    shut_down.in_time();
+    assert!(served.is_ok() && has_finished, "{served:?}");
     cx.within("a call returns after the shutdown", 5, registry(&node).withdraw("api/0000")).await.unwrap();
     assert_eq!(registry(&node).publish("late", "").await.unwrap_err().kind(), ErrorKind::Closed);
 }
