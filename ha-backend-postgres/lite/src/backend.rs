@@ -139,7 +139,8 @@ impl SessionProtocol for PostgresSession {
 
     async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
         let reads = Txn::new().read_back(collection.clone(), page);
-        let mut pages = self.inner.retry(LIST, || self.listings.pages(&self.inner, reads.clone())).await?;
+        let mut pages =
+            self.inner.context.retry(LIST, || self.listings.pages(&self.inner, reads.clone())).await?;
         pages.pop().ok_or_else(|| malformed(LIST, "it has no page"))
     }
 

@@ -16,7 +16,7 @@ const QUERY: &str = "select \
     (extract(epoch from pg_catalog.clock_timestamp()) * 1000000)::int8";
 
 pub(crate) async fn read(session: &SessionInner) -> Result<ClockReading, Error> {
-    session.retry(OPERATION, || attempt(session)).await
+    session.context.retry(OPERATION, || attempt(session)).await
 }
 
 async fn attempt(session: &SessionInner) -> Result<ClockReading, Error> {

@@ -58,7 +58,7 @@ impl CommitProtocol for PostgresSession {
     }
 
     async fn plan(self: &Arc<Self>, txn: Txn) -> Result<Plan, Error> {
-        let mut request = Request::new(&self.inner.layout, txn)?;
+        let mut request = Request::new(&self.inner.places, txn)?;
         request.receipt = request.may_write().then(|| lock(&self.inner.receipts).begin());
         Ok(Plan { request: Arc::new(request), session: Arc::clone(&self.inner) })
     }

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use bytes::{Bytes, BytesMut};
+use ha_core::backend::{Places, SessionNumber};
 use ha_core::spi::{Collection, Entry, Lineage, Listing, Name, Order, ReadBack, Revision, Stamp};
 use tokio_postgres::types::IsNull;
 
-use crate::keys::{Layout, bigint, session_id};
+use crate::keys::bigint;
 use crate::wire::{Decode, Encode, Mismatch, composite};
 
 /// For how many places the oldest entry is remembered.
@@ -32,7 +33,7 @@ enum Sort {
 
 impl Scan {
     /// Returns `None` for an order that this release does not know.
-    pub(crate) fn of(layout: &Layout, read: &ReadBack) -> Option<Self> {
+    pub(crate) fn of(places: &Places, read: &ReadBack) -> Option<Self> {
         let (sort, name, up_to) = match read.page.order() {
             Order::Name { after } => (Sort::Name, after.clone(), None),
             Order::Only { name } => (Sort::Only, Some(name.clone()), None),
@@ -42,7 +43,7 @@ impl Scan {
         };
         Some(Self {
             sort,
-            place: layout.place(read.collection.segments()),
+            place: places.place(read.collection.segments()),
             name,
             created_max: up_to.map_or(i64::MAX, |revision| bigint(revision.as_u64())),
             // One row more than the page holds shows whether more follow.
@@ -51,9 +52,9 @@ impl Scan {
     }
 
     /// The snapshot of a watch on the entry `name`, or on the whole collection.
-    pub(crate) fn of_watch(layout: &Layout, collection: &Collection, name: Option<&Name>) -> Self {
+    pub(crate) fn of_watch(places: &Places, collection: &Collection, name: Option<&Name>) -> Self {
         let sort = if name.is_some() { Sort::Only } else { Sort::Name };
-        let place = layout.place(collection.segments());
+        let place = places.place(collection.segments());
         Self { sort, place, name: name.cloned(), created_max: i64::MAX, rows_max: None }
     }
 
@@ -126,7 +127,11 @@ impl TaggedEntry {
 
     pub(crate) fn into_entry(self, collection: &Collection) -> Entry {
         let stamp = Stamp::new(collection.key(self.name), self.created, self.modified, Bytes::new());
-        Entry::new(stamp, self.value.unwrap_or_default(), self.owner.map(session_id))
+        Entry::new(
+            stamp,
+            self.value.unwrap_or_default(),
+            self.owner.map(|number| SessionNumber::new(number).id()),
+        )
     }
 }
 

@@ -41,7 +41,7 @@ impl Listings {
         if reads.reads().is_empty() {
             return Ok(Vec::new());
         }
-        let (request, sender) = (Request::new(&session.layout, reads)?, Arc::clone(session));
+        let (request, sender) = (Request::new(&session.places, reads)?, Arc::clone(session));
         let send_batch = move |requests| send_batch(Arc::clone(&sender), requests);
         let pages = self.0.send(&session.context, request, Vec::new(), send_batch).await;
         pages.unwrap_or_else(|| Err(unavailable("the session has stopped sending")))
@@ -96,15 +96,15 @@ pub(crate) async fn collections(
     page: &CollectionPage,
 ) -> Result<CollectionNames, Error> {
     const OPERATION: &str = "list collections";
-    let (layout, limit) = (&session.layout, page.limit());
-    let prefix = layout.place(page.prefix());
+    let (places, limit) = (&session.places, page.limit());
+    let prefix = places.place(page.prefix());
     let start =
-        page.cursor().map_or(prefix.clone(), |cursor| layout.behind(page.prefix(), cursor.as_bytes()));
+        page.cursor().map_or(prefix.clone(), |cursor| places.behind(page.prefix(), cursor.as_bytes()));
     let attempt = || {
         let call = session.call(OPERATION, "list_collections").with("prefix", &prefix).with("start", &start);
         session.request::<Vec<Name>>(call.with("names_max", i32::try_from(limit + 1).unwrap_or(i32::MAX)))
     };
-    let Answer { status, lineage, body: mut names } = session.retry(OPERATION, attempt).await?;
+    let Answer { status, lineage, body: mut names } = session.context.retry(OPERATION, attempt).await?;
     let has_more = names.len() > limit;
     names.truncate(limit);
     let next =

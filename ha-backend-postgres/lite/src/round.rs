@@ -189,7 +189,7 @@ mod tests {
     use ha_core::spi::{Collection, Name, Txn};
 
     use super::*;
-    use crate::keys::Layout;
+    use ha_core::backend::Places;
 
     #[test]
     fn a_round_ends_before_a_request_that_shares_a_recipe_with_a_write() {
@@ -199,7 +199,7 @@ mod tests {
             let key = |recipe: char| Collection::parse(&[&recipe.to_string()]).unwrap().key(name("k"));
             let txn = recipes.to_lowercase().chars().map(key).fold(Txn::new(), Txn::absent);
             let receipt = recipes.starts_with(char::is_uppercase).then_some(1);
-            Request { receipt, ..Request::new(&Layout::new(name("space")), txn).unwrap() }
+            Request { receipt, ..Request::new(&Places::new(name("space")), txn).unwrap() }
         };
         for (batch, expected) in [
             ("A B c c", &[4][..]),

@@ -5,9 +5,9 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ha_core::backend::{EndReason, Retry, RollbackState, SessionContext, lock};
+use ha_core::backend::{EndReason, Places, RollbackState, SessionContext, SessionNumber, lock};
 use ha_core::log;
-use ha_core::runtime::{Backoff, within};
+use ha_core::runtime::within;
 use ha_core::spi::{Lineage, Renewal, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
 use tokio::sync::Notify;
@@ -16,7 +16,7 @@ use crate::call::{Answer, Barrier, Body, Call, Caller, Status};
 use crate::client::{Connection, Dialer};
 use crate::config::{Failover, PostgresConfig};
 use crate::error::malformed;
-use crate::keys::{self, Layout, bigint};
+use crate::keys::bigint;
 use crate::page::LowerBounds;
 use crate::pool::{Lent, Pool};
 use crate::schema;
@@ -48,7 +48,7 @@ pub(crate) enum Lane {
 #[derive(Debug)]
 pub(crate) struct SessionInner {
     pub(crate) context: SessionContext,
-    pub(crate) layout: Layout,
+    pub(crate) places: Places,
     /// A renewal needs a second connection only while a request is under way.
     pub(crate) pool: Pool,
     pub(crate) receipts: Mutex<Receipts>,
@@ -89,12 +89,12 @@ impl SessionInner {
     ) -> Result<Self, Error> {
         let connection = dialer.dial(OPEN).await?;
         let schema = schema::ensure(&connection, dialer.config(), OPEN).await?;
-        let number = keys::id_from(request.runtime.random());
+        let number = SessionNumber::from_random(request.runtime.random()).get();
         let context =
-            SessionContext::new(keys::session_id(number), request.ttl, Arc::clone(&request.runtime));
+            SessionContext::new(SessionNumber::new(number).id(), request.ttl, Arc::clone(&request.runtime));
         let session = Self {
             context: context.with_attempt_timeout(dialer.config().timeout),
-            layout: Layout::new(request.namespace.clone()),
+            places: Places::new(request.namespace.clone()),
             pool: Pool::new(dialer, connection),
             receipts: Mutex::default(),
             bounds: Mutex::default(),
@@ -161,24 +161,6 @@ impl SessionInner {
         self.turn_beside_requests(call.operation, lane).await?.send(call).await
     }
 
-    /// Repeats `attempt` while the server is unavailable, as long as a caller waits.
-    pub(crate) async fn retry<T, F>(
-        &self,
-        operation: &'static str,
-        attempt: impl Fn() -> F,
-    ) -> Result<T, Error>
-    where
-        F: Future<Output = Result<T, Error>>,
-    {
-        let mut retry = Retry::new(&self.context, operation);
-        loop {
-            match attempt().await {
-                Ok(value) => return Ok(value),
-                Err(error) => retry.if_unavailable(error).await?,
-            }
-        }
-    }
-
     /// Sends `call` once on `connection`, and learns from the answer.
     pub(crate) async fn exchange<B: Body>(
         &self,
@@ -189,7 +171,7 @@ impl SessionInner {
         let (failover, operation) = (self.config().failover, call.operation);
         let hold = Some(call.known.longest_ttl()).filter(|ttl| !ttl.is_zero()).unwrap_or(USUAL_TTL);
         let caller = Argument::new(Caller {
-            space: self.layout.place(&[]),
+            space: self.places.place(&[]),
             session: Some(self.number).filter(|_| self.context.ttl().is_some() && operation != OPEN),
             generation: bigint(call.known.generation()),
             revision: bigint(call.known.revision()),
@@ -226,8 +208,8 @@ impl SessionInner {
 
     pub(crate) async fn end_other(&self, other: &SessionId) -> Result<(), Error> {
         const END: &str = "end the session";
-        let Some(other) = keys::session_number(other) else { return Ok(()) };
-        self.retry(END, || self.beside_requests(Lane::Fences, self.ending(END, other))).await?;
+        let Some(other) = SessionNumber::of(other).map(SessionNumber::get) else { return Ok(()) };
+        self.context.retry(END, || self.beside_requests(Lane::Fences, self.ending(END, other))).await?;
         if other == self.number {
             self.context.end().set(EndReason::Lost);
         }
@@ -235,37 +217,18 @@ impl SessionInner {
     }
 
     pub(crate) async fn close(self: &Arc<Self>) -> Result<(), Error> {
-        let Some(ttl) = self.context.ttl() else {
+        if self.context.ttl().is_none() {
             self.context.end().set(EndReason::Closed);
             return Ok(());
-        };
+        }
         self.context.end().begin(EndReason::Closed);
-        self.context.close_with(Arc::clone(self).end_own(ttl)).await
+        self.context.close_with(Arc::clone(self).end_own()).await
     }
 
     /// Returns whether the server has confirmed the end.
-    async fn end_own(self: Arc<Self>, ttl: Duration) -> bool {
-        let confirm = async {
-            let mut backoff = Backoff::urgent();
-            while self
-                .beside_requests(Lane::Renewals, self.ending("close the session", self.number))
-                .await
-                .is_err()
-            {
-                backoff.wait(&**self.context.runtime()).await;
-            }
-        };
-        let confirmed = async {
-            tokio::select! {
-                biased;
-                // The server has said that it does not know the session.
-                () = self.context.end().completed() => {}
-                () = confirm => {}
-            }
-        };
-        // A renewal that is still under way adds one ttl at most. Then the session has run out.
-        let is_confirmed = within(&**self.context.runtime(), ttl * 2, Box::pin(confirmed)).await.is_some();
-        self.context.end().complete();
+    async fn end_own(self: Arc<Self>) -> bool {
+        let attempt = || self.beside_requests(Lane::Renewals, self.ending("close the session", self.number));
+        let is_confirmed = self.context.end_in_store(attempt).await;
         self.pool.clear();
         is_confirmed
     }

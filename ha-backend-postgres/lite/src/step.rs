@@ -1,9 +1,10 @@
 //! The guards and operations of a transaction, as the server takes them.
 
 use bytes::Bytes;
+use ha_core::backend::Places;
 use ha_core::spi::{Guard, Key, Operation, Stamp};
 
-use crate::keys::{Layout, bigint};
+use crate::keys::bigint;
 use crate::wire::composite;
 
 /// A guard or an operation. `sql/types.sql` lists the kinds.
@@ -20,7 +21,7 @@ pub(crate) struct Step {
 
 impl Step {
     fn new(
-        layout: &Layout,
+        places: &Places,
         kind: &'static str,
         key: &Key,
         stamp: Option<&Stamp>,
@@ -29,7 +30,7 @@ impl Step {
         Self {
             kind,
             key: key.clone(),
-            place: layout.place(key.collection().segments()),
+            place: places.place(key.collection().segments()),
             created: stamp.map_or(0, |stamp| bigint(stamp.created().as_u64())),
             modified: stamp.map_or(0, |stamp| bigint(stamp.modified().as_u64())),
             value,
@@ -37,7 +38,7 @@ impl Step {
     }
 
     /// Returns `None` for a guard that this release does not know.
-    pub(crate) fn of_guard(layout: &Layout, guard: &Guard) -> Option<Self> {
+    pub(crate) fn of_guard(places: &Places, guard: &Guard) -> Option<Self> {
         let (kind, stamp) = match guard {
             Guard::Absent(_) => ("absent", None),
             Guard::Present(_) => ("present", None),
@@ -45,11 +46,11 @@ impl Step {
             Guard::Unchanged(stamp) => ("unchanged", Some(stamp)),
             _ => return None,
         };
-        Some(Self::new(layout, kind, guard.key(), stamp, None))
+        Some(Self::new(places, kind, guard.key(), stamp, None))
     }
 
     /// Returns `None` for an operation that this release does not know.
-    pub(crate) fn of_operation(layout: &Layout, operation: &Operation) -> Option<Self> {
+    pub(crate) fn of_operation(places: &Places, operation: &Operation) -> Option<Self> {
         let (kind, stamp, value) = match operation {
             Operation::Create { value, owned: true, .. } => ("create_owned", None, value.clone()),
             Operation::Create { value, owned: false, .. } => ("create", None, value.clone()),
@@ -57,12 +58,12 @@ impl Step {
             Operation::Delete { stamp } => ("delete", Some(stamp), Bytes::new()),
             _ => return None,
         };
-        Some(Self::new(layout, kind, operation.key(), stamp, Some(value)))
+        Some(Self::new(places, kind, operation.key(), stamp, Some(value)))
     }
 
     /// Writes a persistent entry that is as `stamp` shows it, or absent.
-    pub(crate) fn put(layout: &Layout, key: &Key, stamp: Option<&Stamp>, value: Bytes) -> Self {
-        Self::new(layout, if stamp.is_some() { "update" } else { "create" }, key, stamp, Some(value))
+    pub(crate) fn put(places: &Places, key: &Key, stamp: Option<&Stamp>, value: Bytes) -> Self {
+        Self::new(places, if stamp.is_some() { "update" } else { "create" }, key, stamp, Some(value))
     }
 
     /// The step as one of the transaction with this number in its round.

@@ -1,9 +1,10 @@
 //! Takes: the server chooses the items that a worker claims, in `sql/takes.sql`.
 
 use bytes::Bytes;
+use ha_core::backend::Places;
 use ha_core::spi::{Entry, Guard, Key, Name, Naming, Operation, Revision, Stamp, Take, Wanted};
 
-use crate::keys::{Layout, bigint};
+use crate::keys::bigint;
 use crate::step::{Step, StepRow};
 use crate::wire::{Mismatch, composite};
 
@@ -20,15 +21,15 @@ pub(crate) struct TakeRequest {
 }
 
 impl TakeRequest {
-    pub(crate) fn new(layout: &Layout, take: &Take) -> Self {
+    pub(crate) fn new(places: &Places, take: &Take) -> Self {
         let wanted = take.wanted();
-        let announce = |value| Step::put(layout, wanted.entry.key(), Some(&wanted.entry), value);
+        let announce = |value| Step::put(places, wanted.entry.key(), Some(&wanted.entry), value);
         Self {
-            ready: layout.place(wanted.ready.segments()),
-            later: layout.place(wanted.later.segments()),
-            items: layout.place(wanted.items.segments()),
-            claim: Step::put(layout, take.record(), None, Bytes::new()),
-            tally: Step::put(layout, &wanted.tally, wanted.tally_stamp.as_ref(), Bytes::new()),
+            ready: places.place(wanted.ready.segments()),
+            later: places.place(wanted.later.segments()),
+            items: places.place(wanted.items.segments()),
+            claim: Step::put(places, take.record(), None, Bytes::new()),
+            tally: Step::put(places, &wanted.tally, wanted.tally_stamp.as_ref(), Bytes::new()),
             announcement: wanted.announcement.clone().map(announce),
             wanted,
         }

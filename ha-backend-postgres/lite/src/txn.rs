@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use ha_core::backend::Places;
 use ha_core::spi::{Committed, Key, Lineage, Listing, Operation, Revision, Stamp, Txn};
 use ha_core::{Error, ErrorKind};
 
-use crate::keys::{Layout, part_of_work_set};
+use crate::keys::{part_of_work_set, recipe};
 use crate::page::Scan;
 use crate::step::Step;
 use crate::take::TakeRequest;
@@ -30,13 +31,13 @@ pub(crate) struct Request {
 
 impl Request {
     /// Translates `txn`, as one that has no receipt.
-    pub(crate) fn new(layout: &Layout, txn: Txn) -> Result<Self, Error> {
-        let take = txn.choice().map(|take| TakeRequest::new(layout, take));
+    pub(crate) fn new(places: &Places, txn: Txn) -> Result<Self, Error> {
+        let take = txn.choice().map(|take| TakeRequest::new(places, take));
         let of_take = take.as_ref().map(TakeRequest::guards).unwrap_or_default();
-        let guards = txn.guards().iter().chain(&of_take).map(|guard| Step::of_guard(layout, guard));
-        let operations = txn.operations().iter().map(|operation| Step::of_operation(layout, operation));
+        let guards = txn.guards().iter().chain(&of_take).map(|guard| Step::of_guard(places, guard));
+        let operations = txn.operations().iter().map(|operation| Step::of_operation(places, operation));
         let steps: Option<Vec<_>> = guards.chain(operations).collect();
-        let scans: Option<Vec<_>> = txn.reads().iter().map(|read| Scan::of(layout, read)).collect();
+        let scans: Option<Vec<_>> = txn.reads().iter().map(|read| Scan::of(places, read)).collect();
         let (Some(steps), Some(scans)) = (steps, scans) else {
             return Err(Error::new(ErrorKind::Unsupported, "commit")
                 .because("this release of the backend does not know a part of the transaction; upgrade it"));
@@ -49,9 +50,9 @@ impl Request {
         };
         let added = txn.operations().iter().filter(adds).map(|operation| operation.key().collection());
         let work_sets = read.iter().copied().filter(|it| part_of_work_set(it).is_some()).chain(added);
-        let work_sets = BTreeSet::from_iter(work_sets).into_iter().map(|it| layout.recipe(it)).collect();
+        let work_sets = BTreeSet::from_iter(work_sets).into_iter().map(|it| recipe(places, it)).collect();
         let all: BTreeSet<_> = steps.iter().map(|step| step.key.collection()).chain(read).collect();
-        let recipes = all.into_iter().map(|collection| layout.recipe(collection)).collect();
+        let recipes = all.into_iter().map(|collection| recipe(places, collection)).collect();
         Ok(Self { txn, receipt: None, steps, scans, take, recipes, work_sets })
     }
 

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use ha_core::backend::{WatchBuffer, WatchNotice, WatchSender, watch_channel};
+use ha_core::backend::{SessionNumber, WatchBuffer, WatchNotice, WatchSender, watch_channel};
 use ha_core::log;
 use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{Change, Collection, Lineage, Name, Revision, WatchStream, WatchTarget};
@@ -226,10 +226,10 @@ impl Follower {
     }
 
     async fn fetch(&mut self, watcher: &mut Watcher, begun: &[i64]) -> Result<Answer<Polled>, Error> {
-        let (session, layout) = (&self.session, &self.session.layout);
+        let (session, places) = (&self.session, &self.session.places);
         let targets = || begun.iter().filter_map(|id| Some((*id, self.watches.get(id)?)));
-        let recipes: Vec<_> = targets().map(|(_, watch)| layout.recipe(&watch.collection)).collect();
-        let scan = |watch: &Watch| Scan::of_watch(layout, &watch.collection, watch.name.as_ref());
+        let recipes: Vec<_> = targets().map(|(_, watch)| keys::recipe(places, &watch.collection)).collect();
+        let scan = |watch: &Watch| Scan::of_watch(places, &watch.collection, watch.name.as_ref());
         let scans: Vec<_> = targets().map(|(id, watch)| (id, scan(watch))).collect();
         let pages: Vec<_> = scans.iter().map(|(id, scan)| scan.row(*id, 0)).collect();
         let mut call = session
@@ -316,7 +316,7 @@ impl Follower {
         match command {
             Command::Open(id, watch) => {
                 if matches!(part_of_work_set(&watch.collection), Some("ready" | "tally")) {
-                    self.work_sets.insert(id, self.session.layout.recipe(&watch.collection));
+                    self.work_sets.insert(id, keys::recipe(&self.session.places, &watch.collection));
                 }
                 self.watches.insert(id, watch);
                 self.wanted.insert(id);
@@ -335,7 +335,7 @@ impl Follower {
 impl Watcher {
     async fn connect(session: &SessionInner) -> Result<Self, Error> {
         let (connection, config) = (session.pool.dialer.dial(WATCH).await?, session.config());
-        let number = keys::id_from(session.context.runtime().random());
+        let number = SessionNumber::from_random(session.context.runtime().random()).get();
         if config.listens {
             let listen = format!("listen ha_{number}");
             connection.answer(WATCH, config.timeout, connection.client.batch_execute(&listen)).await?;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::{Mutex, oneshot};
 
-use super::{EndReason, SessionEnd};
+use super::{EndReason, Retry, SessionEnd};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::names::Name;
@@ -141,6 +141,59 @@ impl SessionContext {
     /// How many were counted.
     pub(super) fn doubts(&self) -> u64 {
         self.doubts.load(Ordering::Relaxed)
+    }
+
+    /// Repeats `attempt` while the store is `Unavailable`, for as long as a caller waits.
+    ///
+    /// # Errors
+    /// Those of [`Retry::if_unavailable`].
+    ///
+    /// # Cancel safety
+    /// That of an attempt.
+    pub async fn retry<T, F: Future<Output = Result<T, Error>>>(
+        &self,
+        operation: &'static str,
+        attempt: impl Fn() -> F,
+    ) -> Result<T, Error> {
+        let mut retry = Retry::new(self, operation);
+        loop {
+            match attempt().await {
+                Ok(value) => return Ok(value),
+                Err(error) => retry.if_unavailable(error).await?,
+            }
+        }
+    }
+
+    /// Repeats `attempt`, which asks the store to end this session, and then completes the
+    /// [end](Self::end) that has begun. Returns whether the store has confirmed it.
+    ///
+    /// It gives up after two ttls. A renewal that is still under way adds one at most, so the session
+    /// has run out by then.
+    ///
+    /// # Cancel safety
+    /// The end stays incomplete. Run it through [`close_with`](Self::close_with).
+    pub async fn end_in_store<T, F: Future<Output = Result<T, Error>>>(
+        &self,
+        attempt: impl Fn() -> F,
+    ) -> bool {
+        let confirm = async {
+            let mut backoff = Backoff::urgent();
+            while attempt().await.is_err() {
+                backoff.wait(&*self.runtime).await;
+            }
+        };
+        let confirmed = async {
+            tokio::select! {
+                biased;
+                // The store has said that it does not know the session.
+                () = self.end.completed() => {}
+                () = confirm => {}
+            }
+        };
+        let limit = self.ttl.unwrap_or_default() * 2;
+        let is_confirmed = within(&*self.runtime, limit, Box::pin(confirmed)).await.is_some();
+        self.end.complete();
+        is_confirmed
     }
 
     /// Repeats `attempt` until it succeeds or the session ends. `task` names it in the log.

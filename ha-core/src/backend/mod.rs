@@ -11,7 +11,8 @@
 //! | a commit that happens exactly once although replies are lost | [`CommitProtocol`], [`commit()`] |
 //! | a place where the store notes which commit it applied | [`OpSlots`] |
 //! | to send the transactions of many locks in one request | [`Batcher`] |
-//! | to try again | [`Retry`], [`SessionContext::persist`] |
+//! | to try again | [`Retry`], [`SessionContext::retry`], [`SessionContext::persist`] |
+//! | keys and sessions in the rows of an SQL database | [`Places`], [`SessionNumber`] |
 //! | the addresses of a host, also while the name server is slow or down | [`Resolver`] |
 //! | watches that cost bounded memory | [`WatchBuffer`], [`watch_channel`] |
 //! | to notice a restored backup or a lossy failover | [`RollbackState`] |
@@ -29,6 +30,7 @@ mod registry;
 mod resolver;
 mod retry;
 mod rollback;
+mod rows;
 mod session;
 mod slots;
 mod watch;
@@ -44,6 +46,7 @@ pub use registry::{open_registered, register};
 pub use resolver::{LookUpMark, Resolver};
 pub use retry::Retry;
 pub use rollback::RollbackState;
+pub use rows::{Places, SessionNumber};
 pub use session::{CheckedSession, SessionProtocol, check_ttl};
 pub use slots::{OpSlot, OpSlots};
 pub use watch::{Polled, WatchBuffer, WatchNotice, WatchSender, watch_channel};

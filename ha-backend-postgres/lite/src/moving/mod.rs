@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use ha_core::backend::SessionProtocol;
+use ha_core::backend::{SessionNumber, SessionProtocol};
 use ha_core::spi::{Collection, MoveHooks, Name, OpenSession, Page, Stamp, StoreSnapshot};
 use ha_core::{Error, ErrorKind};
 use tokio_postgres::Row;
@@ -17,7 +17,6 @@ use tokio_postgres::types::{FromSql, ToSql, Type};
 
 use crate::commit::PostgresSession;
 use crate::error::malformed;
-use crate::keys;
 use crate::schema::on_primary;
 use producers::Action;
 use snapshot::Snapshot;
@@ -63,7 +62,7 @@ impl MoveHooks for Hooks {
         const LIST: &str = "list the sessions";
         let describe = |row: &Row| {
             let node = String::from_utf8_lossy(column(LIST, row, 1)?);
-            Ok(OpenSession::new(keys::session_id(column(LIST, row, 0)?), node))
+            Ok(OpenSession::new(SessionNumber::new(column(LIST, row, 0)?).id(), node))
         };
         let rows = self.query(LIST, SESSIONS, Some(self.place(&[])?)).await?;
         rows.iter().map(describe).collect()
@@ -169,7 +168,7 @@ impl Hooks {
 
     fn place(&self, segments: &[&str]) -> Result<Vec<u8>, Error> {
         let names: Result<Vec<_>, _> = segments.iter().map(|segment| Name::parse(segment)).collect();
-        Ok(self.session.inner.layout.place(&names?))
+        Ok(self.session.inner.places.place(&names?))
     }
 
     async fn query(
@@ -191,7 +190,7 @@ impl Hooks {
             turn.pass();
             Ok(rows)
         };
-        session.retry(operation, attempt).await
+        session.context.retry(operation, attempt).await
     }
 }
 

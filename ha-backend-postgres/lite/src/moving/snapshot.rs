@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use ha_core::backend::SessionNumber;
 use ha_core::spi::{
     Collection, CollectionNames, CollectionPage, Cursor, Entry, Lineage, Listing, Name, Order, Page,
     Revision, Stamp, StoreSnapshot,
@@ -15,7 +16,7 @@ use tokio_postgres::types::{ToSql, Type};
 use super::column;
 use crate::client::Connection;
 use crate::error::malformed;
-use crate::keys::{bigint, session_id};
+use crate::keys::bigint;
 use crate::schema::on_primary;
 use crate::session::SessionInner;
 
@@ -51,7 +52,7 @@ impl Snapshot {
         let connection = session.pool.dialer.dial(READ).await?;
         let timeout = session.config().timeout;
         connection.answer(READ, timeout, connection.client.batch_execute(BEGIN)).await?;
-        let work_sets = session.layout.place(&[Name::parse("work")?]);
+        let work_sets = session.places.place(&[Name::parse("work")?]);
         let lineage = session.lineage();
         let mut snapshot = Self { session, connection, revision: Revision::new(0), lineage };
         let rows = snapshot.query(STATE, &[(&work_sets, Type::BYTEA)]).await?;
@@ -85,7 +86,7 @@ impl StoreSnapshot for Snapshot {
             Order::Only { name } => (ONLY, name.as_str()),
             _ => return Err(Error::new(ErrorKind::Unsupported, READ).because("it is read only by name")),
         };
-        let place = self.session.layout.place(collection.segments());
+        let place = self.session.places.place(collection.segments());
         // One row more than the page holds shows whether more follow.
         let rows = self.range(sql, &place, name.as_bytes(), page.limit() + 1).await?;
         let entries = rows.iter().take(page.limit()).map(|row| entry(collection, row));
@@ -99,14 +100,14 @@ impl StoreSnapshot for Snapshot {
 
     /// The cursor is the last name of a page.
     async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
-        let layout = &self.session.layout;
-        let prefix = layout.place(page.prefix());
+        let places = &self.session.places;
+        let prefix = places.place(page.prefix());
         let mut start =
-            page.cursor().map_or(prefix.clone(), |it| layout.behind(page.prefix(), it.as_bytes()));
+            page.cursor().map_or(prefix.clone(), |it| places.behind(page.prefix(), it.as_bytes()));
         let mut names = Vec::new();
         while let Some(row) = self.range(NEXT_SEGMENT, &prefix, &start, 1).await?.first() {
             let segment = name(row)?;
-            start = layout.behind(page.prefix(), segment.as_str().as_bytes());
+            start = places.behind(page.prefix(), segment.as_str().as_bytes());
             let cursor = Cursor::new(segment.as_str().to_owned())?;
             names.push(segment);
             if names.len() == page.limit() {
@@ -119,7 +120,7 @@ impl StoreSnapshot for Snapshot {
 
 fn entry(collection: &Collection, row: &Row) -> Result<Entry, Error> {
     let stamp = Stamp::new(collection.key(name(row)?), revision(row, 1)?, revision(row, 2)?, Bytes::new());
-    let owner = column::<Option<i64>>(READ, row, 3)?.map(session_id);
+    let owner = column::<Option<i64>>(READ, row, 3)?.map(|number| SessionNumber::new(number).id());
     Ok(Entry::new(stamp, Bytes::copy_from_slice(column(READ, row, 4)?), owner))
 }
 
