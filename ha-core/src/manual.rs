@@ -30,6 +30,7 @@
     "docs/stores/etcd.md"
     "docs/stores/kubernetes.md"
     "docs/stores/local.md"
+    "docs/stores/mysql.md"
     "docs/stores/postgres.md"
     "docs/stores/zookeeper.md"
     "docs/writing-a-backend.md"

@@ -42,6 +42,11 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_local::LocalConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_local::LocalBackend::new(config)))
         }
+        #[cfg(feature = "mysql")]
+        Scheme::Mysql => {
+            let config = ha_backend_mysql::MysqlConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_mysql::MysqlBackend::new(config)))
+        }
         #[cfg(feature = "postgres-lite")]
         Scheme::Postgres => {
             let config = ha_backend_postgres_lite::PostgresConfig::from_url(url)?;
@@ -84,6 +89,7 @@ fn missing(scheme: Scheme) -> String {
         Scheme::Local => {
             format!("{scheme}: needs the feature `local` of ha-toolkit; build with it")
         }
+        Scheme::Mysql => format!("{scheme}: needs the feature `mysql` of ha-toolkit; build with it"),
         Scheme::Postgres => {
             format!("{scheme}: needs the feature `postgres` of ha-toolkit; build with it")
         }

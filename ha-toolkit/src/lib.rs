@@ -68,6 +68,7 @@
 //! * `redis`: `redis://h`, `redis+unix:///socket`, `redis+sentinel://h1,h2/master`,
 //!   `redis+cluster://h1,h2`, and `rediss…` over TLS: Redis 6.2 or later, or Valkey.
 //! * `postgres`: `postgres://user@h1,h2/database`, PostgreSQL 15 or later.
+//! * `mysql`: `mysql://user@h1,h2/database`, MySQL 8 or MariaDB 10.6 or later.
 //! * `kubernetes`: `kubernetes://`, the API server of the pod or of a kubeconfig. It is for programs
 //!   that use `kube` 4 and choose a version of `k8s-openapi`. All others use `kubernetes-standalone`.
 //! * `etcd-lite`, `zk-lite`, `redis-lite`, `postgres-lite`: the same stores without `aws-lc-rs`, and so

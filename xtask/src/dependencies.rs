@@ -11,8 +11,17 @@ use crate::workspace::Workspace;
 use crate::{command, licences, projects};
 
 /// Only backends may depend on these. The core must work without them.
-const CLIENT_LIBRARIES: &[&str] =
-    &["etcd-client", "kube", "prost", "redis", "rusqlite", "tokio-postgres", "tonic", "zookeeper-client"];
+const CLIENT_LIBRARIES: &[&str] = &[
+    "etcd-client",
+    "kube",
+    "mysql_async",
+    "prost",
+    "redis",
+    "rusqlite",
+    "tokio-postgres",
+    "tonic",
+    "zookeeper-client",
+];
 
 /// Their build scripts need `protoc`, or the headers of Kerberos.
 const NEED_TOOLS: &[&str] = &["libgssapi-sys", "prost-build"];

@@ -47,16 +47,19 @@ const PARTS: &[Part] = &[
     Part { name: "on ZooKeeper", programs: &["zk_conformance"], pace: Pace::RealTime },
     Part { name: "on Redis", programs: &["redis_conformance"], pace: Pace::RealTime },
     Part { name: "on PostgreSQL", programs: &["postgres_conformance"], pace: Pace::RealTime },
+    Part { name: "on MariaDB", programs: &["mysql_conformance"], pace: Pace::RealTime },
     Part { name: "hactl", programs: &["hactl_scenarios"], pace: Pace::RealTime },
     Part { name: "simulator", programs: &["sim", "sim_regressions"], pace: Pace::Background },
 ];
 
 /// The server that a program needs.
-const SERVERS: [(&str, &str); 4] = [
+const SERVERS: [(&str, &str); 6] = [
     ("etcd_conformance", "etcd"),
     ("zk_conformance", "zookeeper"),
     ("redis_conformance", "redis-server"),
     ("postgres_conformance", "postgres-15"),
+    ("mysql_conformance", "mariadbd"),
+    ("mysql_conformance", "mariadb"),
 ];
 
 /// The number of tests per progress dot.

@@ -39,6 +39,8 @@ enum Program {
     Conda { prefix: &'static str, file: &'static str },
     /// A Java runtime with these archives of `usr/share/java`; the class to run is an argument.
     Java(&'static [&'static str]),
+    /// This file of the package, which another program loads. The launcher prints its path.
+    Library(&'static str),
     /// This file of the package, under another name, because its behaviour depends on its name.
     Renamed { file: &'static str, name: &'static str },
 }
@@ -60,6 +62,21 @@ const POSTGRES_LIBRARIES: &[&str] = &[
     "libsasl2-2",
     "libssl",
     "libxml2",
+];
+
+/// The libraries that MariaDB needs and a minimal Debian may lack.
+const MARIADB_LIBRARIES: &[&str] = &[
+    "libaio",
+    "libbsd",
+    "libdaxctl",
+    "libedit",
+    "libkmod",
+    "libmariadb",
+    "libncurses",
+    "libndctl",
+    "libnuma",
+    "libpmem",
+    "liburing",
 ];
 
 /// The package of a Java runtime.
@@ -184,6 +201,30 @@ const SERVERS: &[Tool] = &[
         version: &["--version"],
     },
     Tool {
+        name: "mariadbd",
+        package: "mariadb-server-core",
+        libraries: MARIADB_LIBRARIES,
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Binary("usr/sbin/mariadbd"),
+        version: &["--version"],
+    },
+    Tool {
+        name: "mariadb",
+        package: "mariadb-client-core",
+        libraries: MARIADB_LIBRARIES,
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Binary("usr/bin/mariadb"),
+        version: &["--version"],
+    },
+    Tool {
+        name: "mariadb-dump",
+        package: "mariadb-client",
+        libraries: MARIADB_LIBRARIES,
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Binary("usr/bin/mariadb-dump"),
+        version: &["--version"],
+    },
+    Tool {
         name: "mkfs.btrfs",
         package: "btrfs-progs",
         libraries: &[],
@@ -261,6 +302,38 @@ const ONLY_IN_FULL: &[Tool] = &[
         // The tests expect Debian's folder layout.
         program: Program::Conda { prefix: "usr/lib/postgresql/18", file: "bin/postgres" },
         version: &["--version"],
+    },
+    Tool {
+        name: "mysqld",
+        package: "mysql-server",
+        libraries: &[],
+        releases: &[],
+        program: Program::Conda { prefix: "usr", file: "bin/mysqld" },
+        version: &["--version"],
+    },
+    Tool {
+        name: "mysql",
+        package: "mysql-client",
+        libraries: &[],
+        releases: &[],
+        program: Program::Conda { prefix: "usr", file: "bin/mysql" },
+        version: &["--version"],
+    },
+    Tool {
+        name: "mysqldump",
+        package: "mysql-client",
+        libraries: &[],
+        releases: &[],
+        program: Program::Conda { prefix: "usr", file: "bin/mysqldump" },
+        version: &["--version"],
+    },
+    Tool {
+        name: "galera",
+        package: "galera-4",
+        libraries: &[],
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Library("usr/lib/galera/libgalera_smm.so"),
+        version: &[],
     },
     Tool {
         name: "kube-apiserver",
@@ -598,6 +671,7 @@ fn script(root: &Path, program: Program) -> String {
     match program {
         Program::Binary(program) => binary(root, Path::new(program)),
         Program::Conda { prefix, file } => binary(root, &Path::new(prefix).join(file)),
+        Program::Library(file) => format!("#!/bin/sh\nexec ls '{}'\n", root.join(file).display()),
         Program::Renamed { file, name } => binary(root, &Path::new(file).with_file_name(name)),
         Program::Java(archives) => {
             let root = root.display();

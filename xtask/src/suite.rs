@@ -103,6 +103,11 @@ const fn on_the_newest_postgres(run: Run) -> Run {
     Run { variable: Some(("HA_TEST_POSTGRES", "newest")), ..run }
 }
 
+/// The program starts MySQL in place of MariaDB.
+const fn on_mysql(run: Run) -> Run {
+    Run { variable: Some(("HA_TEST_MYSQL", "mysql")), ..run }
+}
+
 /// The program starts the newest etcd, ZooKeeper, Redis or Valkey in place of each older one.
 const fn on_the_newest(run: Run) -> Run {
     Run { variable: Some(NEWEST), ..run }
@@ -254,6 +259,14 @@ pub(crate) const SUITES: &[Suite] = &[
         ]],
     ),
     suite("postgres-failover", &[&[all("ha_postgres"), short("postgres_failover")]]),
+    suite(
+        "mysql-single",
+        &[&[sampled("mysql_conformance"), Run { tools: &["galera"], ..sampled("mysql_faults") }]],
+    ),
+    suite(
+        "mysql-oracle",
+        &[&[on_mysql(only_in_full("mysql_conformance")), on_mysql(only_in_full("mysql_faults"))]],
+    ),
     suite("cas", &[&[sampled("cas_memory")], &[sampled("cas_scenarios"), sampled("cas_mutants")]]),
     suite("kubernetes-suite", &[&[only_in_full("kubernetes_conformance").on(Kube)]]),
     suite(
@@ -487,7 +500,7 @@ mod tests {
 
     #[test]
     fn a_merge_samples_the_suite_and_the_faults_of_each_backend() {
-        for group in ["local", "etcd", "zk", "redis", "postgres"] {
+        for group in ["local", "etcd", "zk", "redis", "postgres", "mysql"] {
             let runs = runs_of(group, Tier::Ci);
             for program in [format!("{group}_conformance"), format!("{group}_faults")] {
                 assert!(

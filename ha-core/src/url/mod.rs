@@ -46,6 +46,7 @@ const ESCAPED_USER: &AsciiSet = &ESCAPED.add(b'/').add(b':');
 /// | `redis+cluster://h1:6379,h2` `rediss+cluster://h1` | empty |
 /// | `redis+unix:///run/redis.sock` | the absolute path of the socket |
 /// | `postgres://h1:5432,h2/database` `postgresql:///database` | the database with its leading slash, or empty |
+/// | `mysql://user@h1:3306,h2/database` `mariadb://…` `mysql+pymysql://…` | the database with its leading slash, or empty |
 /// | a [registered](crate::backend::register) scheme | the path with its leading slash, or empty |
 ///
 /// Credentials come before the hosts (`etcd://user:password@h1,h2`), and options come last

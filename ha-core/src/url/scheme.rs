@@ -44,6 +44,8 @@ pub enum Scheme {
     Custom,
     /// `kubernetes:`, the API server of the pod's cluster or of a kubeconfig.
     Kubernetes,
+    /// `mysql:` or `mariadb:`, also with a driver as in `mysql+pymysql:`. Options decide about TLS.
+    Mysql,
 }
 
 /// How many hosts a scheme accepts.
@@ -110,7 +112,7 @@ impl Rule {
 }
 
 impl Scheme {
-    pub(super) const ALL: [Self; 15] = [
+    pub(super) const ALL: [Self; 16] = [
         Self::Memory,
         Self::Local,
         Self::Etcd,
@@ -126,6 +128,7 @@ impl Scheme {
         Self::RedisUnix,
         Self::Postgres,
         Self::Kubernetes,
+        Self::Mysql,
     ];
 
     /// The scheme as it is written, without the colon.
@@ -176,6 +179,7 @@ impl Scheme {
             Self::RedisUnix => const { &rule("redis+unix", None, Empty, UserOrPassword, Socket, "redis+unix:///run/redis/redis.sock") },
             Self::Postgres => const { &rule("postgres", Some(5432), Libpq, UserOrPassword, Any, "postgres://user:password@db1:5432,db2/database") },
             Self::Kubernetes => const { &rule("kubernetes", None, Empty, Never, Nothing, "kubernetes://?namespace=apps") },
+            Self::Mysql => const { &rule("mysql", Some(3306), Many, User, Any, "mysql://user:password@db1:3306,db2/database") },
             Self::Custom => const { &rule("custom", None, Many, UserOrPassword, Any, "custom://10.0.0.1") },
         }
     }
@@ -245,8 +249,9 @@ impl CustomScheme {
         if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(fits) {
             return refuse("a scheme begins with a-z, and goes on with a-z, 0-9, `+`, `-` and `.`");
         }
-        // Released programs may register a backend of their own for Kubernetes.
-        if Scheme::ALL.iter().any(|it| *it != Scheme::Kubernetes && it.as_str() == unaliased(name)) {
+        // Released programs may register a backend of their own for these.
+        let later = [Scheme::Kubernetes, Scheme::Mysql];
+        if Scheme::ALL.iter().any(|it| !later.contains(it) && it.as_str() == unaliased(name)) {
             return refuse("it is built in; choose another name");
         }
         let mut rules = lock(&RULES);
@@ -258,9 +263,16 @@ impl CustomScheme {
     }
 }
 
-/// The name in the table for a scheme that has two.
+/// The name in the table for a scheme that has several.
 pub(super) fn unaliased(word: &str) -> &str {
-    if word.eq_ignore_ascii_case("postgresql") { Scheme::Postgres.as_str() } else { word }
+    let without_driver = word.split('+').next().unwrap_or(word);
+    if word.eq_ignore_ascii_case("postgresql") {
+        Scheme::Postgres.as_str()
+    } else if ["mysql", "mariadb"].iter().any(|name| name.eq_ignore_ascii_case(without_driver)) {
+        Scheme::Mysql.as_str()
+    } else {
+        word
+    }
 }
 
 /// Every scheme that the parser knows, the built-in ones first.

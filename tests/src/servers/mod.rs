@@ -32,6 +32,8 @@ pub mod holder;
 pub mod kubernetes;
 mod launch;
 #[doc(hidden)]
+pub mod mysql;
+#[doc(hidden)]
 pub mod postgres;
 mod proxy;
 #[doc(hidden)]

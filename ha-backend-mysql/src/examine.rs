@@ -1,0 +1,67 @@
+//! The settings of a server that the guarantees depend on.
+
+use std::collections::BTreeMap;
+
+use ha_core::Error;
+
+use crate::client::Dialer;
+use crate::config::Endpoint;
+
+const EXAMINE: &str = "examine the server";
+
+/// What [`MysqlBackend::examine`](crate::MysqlBackend::examine) has found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Examination {
+    /// The host or the socket of the server that calls go to.
+    pub server: String,
+    /// Its version, as it reports it.
+    pub version: String,
+    /// Whether it is a node of a Galera cluster.
+    pub is_galera: bool,
+    /// Whether connections prove the identity of the server, by TLS or by a socket of this machine.
+    pub is_verified: bool,
+    /// The settings that lose commits or refuse some, each with what to do.
+    pub warnings: Vec<String>,
+}
+
+pub(crate) async fn server(dialer: &Dialer) -> Result<Examination, Error> {
+    let mut connection = dialer.visit(EXAMINE).await?;
+    let mut values = BTreeMap::new();
+    for mut row in connection.query(EXAMINE, "show global variables").await?.rows()? {
+        let name = row.text()?;
+        let value = row.optional_bytes()?.unwrap_or_default();
+        values.insert(name, String::from_utf8_lossy(&value).into_owned());
+    }
+    let value = |name: &str| values.get(name).map_or("", String::as_str);
+    let is_socket = matches!(connection.endpoint, Endpoint::Socket(_));
+    Ok(Examination {
+        server: connection.endpoint.to_string(),
+        version: value("version").to_owned(),
+        is_galera: value("wsrep_on") == "ON",
+        is_verified: is_socket || dialer.servers.config.tls.verifies_identity(),
+        warnings: warnings(value),
+    })
+}
+
+fn warnings<'a>(value: impl Fn(&str) -> &'a str) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let lossy = |name: &str| {
+        format!(
+            "{name}={} can lose acknowledged commits in a crash, such as added items; set it to 1",
+            value(name)
+        )
+    };
+    // MariaDB's 3 flushes more often than 1.
+    if !["1", "3"].contains(&value("innodb_flush_log_at_trx_commit")) {
+        warnings.push(lossy("innodb_flush_log_at_trx_commit"));
+    }
+    if value("log_bin") == "ON" && value("sync_binlog") != "1" {
+        warnings.push(lossy("sync_binlog"));
+    }
+    if value("max_allowed_packet").parse().is_ok_and(|bytes: u64| bytes < 16 << 20) {
+        warnings
+            .push("max_allowed_packet refuses the largest transactions; set it to 16M or more".to_owned());
+    }
+    warnings
+}

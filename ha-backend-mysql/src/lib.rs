@@ -1,0 +1,45 @@
+//! MySQL 8 or later and MariaDB 10.6 or later as a store of HA Toolkit.
+//!
+//! Services use it through the feature `mysql` of `ha-toolkit`, with a URL such as
+//! `mysql://user@db1,db2/database`. To build the backend yourself:
+//!
+//! ```
+//! use ha_backend_mysql::{MysqlBackend, MysqlConfig};
+//!
+//! let url = "mysql://app@10.0.0.1/platform?failover=none".parse()?;
+//! let backend = MysqlBackend::new(MysqlConfig::from_url(&url)?);
+//! # Ok::<(), ha_core::Error>(())
+//! ```
+//!
+//! Entries are rows, and each request is one call of a stored procedure. The backend installs its
+//! tables and procedures in the database of the URL. [`docs/stores/mysql.md`](ha_core::manual) has the
+//! options, and the settings that the guarantees need.
+//!
+//! # Features
+//!
+//! * `tls` (default): TLS by `rustls`. The client library uses the default provider of the process.
+//!   If there is none at the first connection, the backend installs `aws-lc-rs`.
+
+// From the bottom up: `config` and `error`; `client` finds the server that may be used, and `pool` keeps
+// connections to it; `session` sends a `call`; `txn` and `page` encode its arguments; `commit`, `read`
+// and `watch` implement the contract, and `backend` puts them together. `sql/` has the server's half.
+
+mod backend;
+mod call;
+mod client;
+mod commit;
+mod config;
+mod error;
+mod examine;
+mod page;
+mod pool;
+mod read;
+mod schema;
+mod session;
+mod tls;
+mod txn;
+mod watch;
+
+pub use backend::MysqlBackend;
+pub use config::MysqlConfig;
+pub use examine::Examination;

@@ -1,0 +1,114 @@
+//! The tables and procedures of a store, and their installation.
+//!
+//! The names of the procedures carry their version, so that a later release can install its own
+//! beside them. Each statement can be repeated, so processes that start together need no lock.
+
+use std::fmt::Write;
+
+use crate::client::Connection;
+use crate::error::Failure;
+
+const FILES: [&str; 5] = [
+    include_str!("sql/tables.sql"),
+    include_str!("sql/history.sql"),
+    include_str!("sql/sessions.sql"),
+    include_str!("sql/commits.sql"),
+    include_str!("sql/reads.sql"),
+];
+
+/// A procedure keeps the mode that it was created in, whatever that of the server or its caller is.
+const MODE: &str = "set session sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'";
+
+/// The abbreviations in `commits.sql`. SQL cannot name a `json_table` once for several statements.
+const ABBREVIATIONS: [(&str, &str); 4] = [
+    (
+        "$steps",
+        "json_table(steps, '$[*]' columns (step for ordinality, part int path '$[0]', kind int path '$[1]', \
+         created bigint path '$[2]', modified bigint path '$[3]', place_at int path '$[4]', \
+         place_bytes int path '$[5]', name_at int path '$[6]', name_bytes int path '$[7]', \
+         value_at int path '$[8]', value_bytes int path '$[9]')) s",
+    ),
+    ("$place", "substring(data, s.place_at, s.place_bytes)"),
+    ("$name", "substring(data, s.name_at, s.name_bytes)"),
+    ("$value", "substring(data, s.value_at, s.value_bytes)"),
+];
+
+/// Creates what is missing.
+pub(crate) async fn install(connection: &mut Connection, operation: &'static str) -> Result<(), Failure> {
+    for statement in std::iter::once(MODE.to_owned()).chain(statements()) {
+        match connection.query(operation, &statement).await {
+            Err(failure) if !failure.is_duplicate_routine() => return Err(failure),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+pub(crate) fn script(database: &str) -> String {
+    let mut script = format!("use {};\n{MODE};\ndelimiter //\n", quote(database));
+    for statement in statements() {
+        if let Some(name) = name_behind("create procedure ", &statement) {
+            _ = writeln!(script, "drop procedure if exists {name}//");
+        }
+        _ = writeln!(script, "{statement}//");
+    }
+    script + "delimiter ;\n"
+}
+
+pub(crate) fn grants(database: &str, user: &str, host: &str) -> String {
+    let account = format!("{}@{}", quote(user), quote(host));
+    let database = quote(database);
+    let mut script = String::new();
+    for statement in statements() {
+        if let Some(table) = name_behind("create table if not exists ", &statement) {
+            _ = writeln!(script, "grant select, insert, update, delete on {database}.{table} to {account};");
+        }
+        if let Some(procedure) = name_behind("create procedure ", &statement) {
+            _ = writeln!(script, "grant execute on procedure {database}.{procedure} to {account};");
+        }
+    }
+    script
+}
+
+/// The statements of the files, without comments. Each begins a line with `create`.
+fn statements() -> Vec<String> {
+    let mut statements: Vec<String> = Vec::new();
+    for line in FILES.iter().flat_map(|file| file.lines()) {
+        if line.starts_with("create ") {
+            statements.push(String::new());
+        }
+        if let Some(statement) = statements.last_mut()
+            && !line.trim_start().starts_with("--")
+        {
+            statement.extend([line, "\n"]);
+        }
+    }
+    let expand = |statement: String| {
+        let statement = statement.trim_end().trim_end_matches(';').to_owned();
+        ABBREVIATIONS.iter().fold(statement, |text, (short, long)| text.replace(short, long))
+    };
+    statements.into_iter().map(expand).collect()
+}
+
+fn name_behind<'a>(words: &str, statement: &'a str) -> Option<&'a str> {
+    statement.strip_prefix(words)?.split([' ', '(']).next()
+}
+
+fn quote(name: &str) -> String {
+    format!("`{}`", name.replace('`', "``"))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn names_stay_names_in_the_scripts() {
+        let grants = super::grants("a`b", "x`; drop", "%");
+        assert!(grants.contains("on `a``b`.hatk_entry to `x``; drop`@`%`;"), "{grants}");
+        assert!(super::script("a`b").starts_with("use `a``b`;"));
+    }
+
+    #[test]
+    fn the_probe_is_installed_last() {
+        assert!(super::statements().last().unwrap().starts_with("create procedure hatk_probe_v1("));
+    }
+}

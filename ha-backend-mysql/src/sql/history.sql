@@ -1,0 +1,174 @@
+-- Detects rollbacks, and ends expired sessions. Each call begins with `hatk_enter_v1`.
+--
+-- No procedure sends a row while it holds a lock, so a client that stops reading blocks no other.
+-- The errors 45001 to 45004 are listed in `error.rs`.
+
+create procedure hatk_now_v1(out now bigint) sql security invoker
+set now = timestampdiff(microsecond, '1970-01-01 00:00:00', utc_timestamp(6));
+
+-- What identifies this run of this server, and this incarnation of the tables. A promoted replica and
+-- another node of Galera differ in `server`, a restart in `started`, a restored dump in `installed`.
+-- The last one costs a third of a call, so only calls that write read it.
+create procedure hatk_witness_v1(with_tables boolean, out server varbinary(1024), out started bigint,
+    out installed bigint) sql security invoker
+begin
+    set server = concat_ws(' ', @@server_id, @@hostname, @@port, @@datadir);
+    set started = (uuid_short() >> 24) & 4294967295;
+    if with_tables then
+        set installed = (
+            select coalesce(max(unix_timestamp(create_time)), 0) from information_schema.tables
+            where table_schema = database() and table_name = 'hatk_entry');
+    end if;
+end;
+
+-- Whether the store names this server. `started` counts up by one after 16 million uses of
+-- `uuid_short`, so a value before the takeover is no restart.
+create procedure hatk_is_own_v1(with_tables boolean, out is_own boolean, out since bigint, out was_new boolean)
+sql security invoker
+begin
+    declare own_server varbinary(1024);
+    declare own_start, own_tables, stored_format bigint;
+    call hatk_witness_v1(with_tables, own_server, own_start, own_tables);
+    select
+        coalesce(max(server = own_server and installed = coalesce(own_tables, installed)
+            and (own_start = started or own_start between started and claimed div 1000000 - 1)), false),
+        coalesce(max(claimed), 0), max(is_first), max(format)
+    into is_own, since, was_new, stored_format from hatk_store where id = 1;
+    if stored_format <> 1 then
+        signal sqlstate '45000' set mysql_errno = 45004, message_text = 'the store has a newer format';
+    end if;
+end;
+
+-- Takes the store over. A process calls this if none of its hosts is named by the store.
+create procedure hatk_claim_v1() sql security invoker
+begin
+    declare own_server varbinary(1024);
+    declare own_start, own_tables, since, now bigint;
+    declare is_own, was_new boolean;
+    declare exit handler for sqlexception begin rollback; resignal; end;
+    if @@read_only not in ('0', 'OFF') then
+        signal sqlstate '45000' set mysql_errno = 45002, message_text = 'the server is read-only';
+    end if;
+    call hatk_witness_v1(true, own_server, own_start, own_tables);
+    call hatk_now_v1(now);
+    set transaction isolation level read committed;
+    start transaction;
+    -- This also locks the row.
+    insert into hatk_store values (1, 1, own_server, own_start, own_tables, now, true)
+    on duplicate key update id = id;
+    call hatk_is_own_v1(true, is_own, since, was_new);
+    if not is_own then
+        update hatk_store set server = own_server, started = own_start, installed = own_tables,
+            claimed = greatest(claimed + 1, now), is_first = false
+        where id = 1;
+    end if;
+    commit;
+end;
+
+-- Ends a session, and deletes its entries at one revision. The caller has locked the head row.
+create procedure hatk_delete_session_v1(in_space varbinary(200), ended bigint) sql security invoker
+begin
+    declare next bigint;
+    delete from hatk_session where space = in_space and id = ended;
+    if row_count() > 0 then
+        select revision + 1 into next from hatk_space where space = in_space;
+        insert into hatk_change select in_space, next, place, name, created from hatk_entry where owner = ended;
+        delete from hatk_entry where owner = ended;
+        delete from hatk_receipt where session = ended;
+        call hatk_advance_v1(in_space, next);
+    end if;
+end;
+
+-- Sets the revision, and keeps the log at about 4,096 revisions. The caller has locked the head row.
+create procedure hatk_advance_v1(in_space varbinary(200), next bigint) sql security invoker
+if next % 32 = 0 then
+    delete from hatk_change where space = in_space and revision <= next - 4096;
+    update hatk_space set revision = next, pruned = greatest(pruned, next - 4096) where space = in_space;
+else
+    update hatk_space set revision = next where space = in_space;
+end if;
+
+-- Creates the namespace, begins a generation, or ends the sessions that have run out.
+--
+-- Revisions begin at the time, and a generation raises them to it. No server commits a million times
+-- a second, so they exceed all that were lost.
+create procedure hatk_maintain_v1(in_space varbinary(200), known_generation bigint, known_revision bigint,
+    in_ttl bigint, since bigint, was_new boolean) sql security invoker
+begin
+    declare now, held, ended bigint;
+    declare exit handler for sqlexception begin rollback; resignal; end;
+    call hatk_now_v1(now);
+    set transaction isolation level read committed;
+    start transaction;
+    -- The namespace may have existed on another server, and never have reached this one.
+    insert into hatk_space values (in_space, now, 0, since, if(was_new, 0, since + in_ttl), in_ttl, 0, now, now)
+    on duplicate key update due = due;
+    call hatk_now_v1(now);
+    update hatk_space set
+        generation = greatest(generation + 1, known_generation + 1, now div 1000),
+        revision = greatest(revision + 1, known_revision + 1, now),
+        pruned = revision,
+        claimed = greatest(claimed, since),
+        hold_until = now + greatest(longest_ttl, in_ttl)
+    where space = in_space and (claimed < since or generation < known_generation or revision < known_revision
+        or (generation = 0 and known_revision between 1 and origin - 1));
+    select hold_until into held from hatk_space where space = in_space;
+    expiry: while held < now do
+        set ended = null;
+        select min(id) into ended from hatk_session where space = in_space and deadline < now for update;
+        if ended is null then leave expiry; end if;
+        call hatk_delete_session_v1(in_space, ended);
+    end while;
+    update hatk_space set due = coalesce(
+        (select greatest(min(deadline), held) from hatk_session where space = in_space), 9223372036854775807)
+    where space = in_space;
+    commit;
+end;
+
+-- Refuses a server that may lack commits, and brings the namespace up to date. `known_…` is the newest
+-- state that the caller has seen, and `in_ttl` the longest ttl that it knows.
+create procedure hatk_enter_v1(in_space varbinary(200), known_generation bigint, known_revision bigint,
+    in_ttl bigint, with_tables boolean) sql security invoker
+begin
+    declare is_own, was_new boolean;
+    declare since, now bigint;
+    -- An administrator's account could write even there.
+    if @@read_only not in ('0', 'OFF') then
+        signal sqlstate '45000' set mysql_errno = 45002, message_text = 'the server is read-only';
+    end if;
+    call hatk_is_own_v1(with_tables, is_own, since, was_new);
+    if not is_own then
+        signal sqlstate '45000' set mysql_errno = 45003, message_text = 'the store names another server';
+    end if;
+    call hatk_now_v1(now);
+    if not exists (
+        select 1 from hatk_space where space = in_space and claimed >= since and due >= now
+        and generation >= known_generation and revision >= known_revision
+        and not (generation = 0 and known_revision between 1 and origin - 1)
+    ) then
+        call hatk_maintain_v1(in_space, known_generation, known_revision, in_ttl, since, was_new);
+    end if;
+end;
+
+-- Reads the state that each answer begins with. It fails if `in_session` has ended; 0 is an observer.
+create procedure hatk_state_v1(in_space varbinary(200), in_session bigint, out out_generation bigint,
+    out out_revision bigint, out out_hold bigint, out out_epoch bigint) sql security invoker
+begin
+    declare now bigint;
+    call hatk_now_v1(now);
+    select n.generation, n.revision, greatest(n.hold_until - now, 0), if(in_session = 0, 0, s.epoch)
+    into out_generation, out_revision, out_hold, out_epoch
+    from hatk_space n left join hatk_session s on s.space = n.space and s.id = in_session
+    where n.space = in_space;
+    if out_epoch is null then
+        signal sqlstate '45000' set mysql_errno = 45001, message_text = 'the session has ended';
+    end if;
+end;
+
+-- Sends that state.
+create procedure hatk_answer_v1(in_space varbinary(200), in_session bigint) sql security invoker
+begin
+    declare generation, revision, hold, epoch bigint;
+    call hatk_state_v1(in_space, in_session, generation, revision, hold, epoch);
+    select generation, revision, hold, epoch;
+end;

@@ -1,0 +1,123 @@
+-- Reads. Each is a call too, so a proxy that sends queries to replicas sends it to the primary. It
+-- takes no lock, and all parts of its answer show one instant.
+
+-- Begins a transaction that reads, and sends its state.
+create procedure hatk_snapshot_v1(in_space varbinary(200), in_session bigint) sql security invoker
+begin
+    set transaction isolation level repeatable read;
+    start transaction with consistent snapshot, read only;
+    call hatk_answer_v1(in_space, in_session);
+end;
+
+-- Sends the state, and a result for each page. `page.rs` lists their kinds.
+--
+-- With `since`, two results come before the pages: the revision up to which the log is pruned, and the
+-- entries that have changed since, if `watched` has the checksum of their place or their key. A deleted
+-- entry has only a place, a name and `created`.
+create procedure hatk_pages_v1(in_space varbinary(200), in_session bigint, newest bigint, since bigint,
+    watched longtext, pages longtext, data longblob) sql security invoker
+begin
+    declare page text;
+    declare i, kind, most int default 0;
+    declare of_place varbinary(1005);
+    declare of_name varbinary(200);
+    declare up_to bigint;
+    declare exit handler for sqlexception begin rollback; resignal; end;
+    call hatk_snapshot_v1(in_space, in_session);
+    if since is not null then
+        select pruned from hatk_space where space = in_space;
+        select c.name, coalesce(e.created, c.created), e.modified, e.owner, e.value, c.place
+        from (
+            select place, name, max(created) as created from hatk_change
+            where space = in_space and revision > since
+            and (find_in_set(crc32(place), watched) or find_in_set(crc32(concat(place, name)), watched))
+            group by place, name
+        ) c left join hatk_entry e on e.place = c.place and e.name = c.name;
+    end if;
+    while i < json_length(pages) do
+        set page = json_extract(pages, concat('$[', i, ']'));
+        set i = i + 1, kind = json_extract(page, '$[0]'), most = json_extract(page, '$[1]'),
+            up_to = json_extract(page, '$[2]'),
+            of_place = substring(data, json_extract(page, '$[3]'), json_extract(page, '$[4]')),
+            of_name = substring(data, json_extract(page, '$[5]'), json_extract(page, '$[6]'));
+        case kind
+        when 0 then
+            select name, created, modified, owner, value from hatk_entry force index (primary)
+            where place = of_place and name > of_name order by name limit most;
+        when 1 then
+            select name, created, modified, owner, value from hatk_entry
+            where place = of_place and name = of_name;
+        when 2 then
+            select name, created, modified, owner, value from hatk_entry force index (by_age)
+            where place = of_place order by created, name limit most;
+        else
+            if up_to < 0 then set up_to = newest; end if;
+            select name, created, modified, owner, value from hatk_entry force index (by_age)
+            where place = of_place and created <= up_to order by created desc, name desc limit most;
+        end case;
+    end while;
+    commit;
+end;
+
+create procedure hatk_read_v1(in_space varbinary(200), in_session bigint, known_generation bigint,
+    known_revision bigint, in_ttl bigint, since bigint, watched longtext, pages longtext, data longblob)
+sql security invoker
+begin
+    call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
+    call hatk_pages_v1(in_space, in_session, 9223372036854775807, since, watched, pages, data);
+end;
+
+-- Sends the state, and the segments that follow `prefix` in the places from `start` on. Each ends with FF.
+create procedure hatk_collections_v1(in_space varbinary(200), in_session bigint, known_generation bigint,
+    known_revision bigint, in_ttl bigint, prefix varbinary(1005), start varbinary(2048), most int)
+sql security invoker
+begin
+    declare found varbinary(1005);
+    declare segments longblob default x'';
+    declare exit handler for sqlexception begin rollback; resignal; end;
+    call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
+    call hatk_snapshot_v1(in_space, in_session);
+    search: while most > 0 do
+        set found = (
+            select place from hatk_entry force index (primary)
+            where place > start and place < concat(prefix, x'ff') order by place limit 1);
+        if found is null then leave search; end if;
+        set found = left(found, locate(x'ff', found, length(prefix) + 1));
+        set segments = concat(segments, substring(found, length(prefix) + 1)), start = concat(found, x'ff'),
+            most = most - 1;
+    end while;
+    commit;
+    select segments;
+end;
+
+-- Sends the state, and the open sessions.
+create procedure hatk_sessions_v1(in_space varbinary(200), in_session bigint, known_generation bigint,
+    known_revision bigint, in_ttl bigint) sql security invoker
+begin
+    declare exit handler for sqlexception begin rollback; resignal; end;
+    call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
+    call hatk_snapshot_v1(in_space, in_session);
+    select id, node from hatk_session where space = in_space;
+    commit;
+end;
+
+-- Sends the state, and the time with the takeover that identifies its clock.
+create procedure hatk_clock_v1(in_space varbinary(200), in_session bigint, known_generation bigint,
+    known_revision bigint, in_ttl bigint) sql security invoker
+begin
+    declare now bigint;
+    call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
+    call hatk_answer_v1(in_space, in_session);
+    call hatk_now_v1(now);
+    select claimed, now from hatk_space where space = in_space;
+end;
+
+-- Tells a new connection whether this server is the one to use. It is installed last, so its presence
+-- shows that all others exist.
+create procedure hatk_probe_v1() sql security invoker
+begin
+    declare is_own, was_new boolean;
+    declare since bigint;
+    call hatk_is_own_v1(true, is_own, since, was_new);
+    select @@read_only not in ('0', 'OFF'), is_own, since;
+end;

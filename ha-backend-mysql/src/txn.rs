@@ -1,0 +1,148 @@
+//! A batch of transactions, as `hatk_commit_v1` takes it.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use ha_core::backend::Places;
+use ha_core::spi::{Collection, Guard, Key, Operation, Revision, Stamp, Txn};
+
+use crate::call::{Call, Data, bigint};
+use crate::page;
+
+/// The most transactions of a call. Each is a bit of a `bigint`.
+pub(crate) const PARTS_MAX: usize = 62;
+
+/// The kinds of steps. Each operation has the condition that its name implies.
+#[derive(Clone, Copy)]
+enum Kind {
+    Absent = 0,
+    Present = 1,
+    Unchanged = 2,
+    Held = 3,
+    Create = 4,
+    CreateOwned = 5,
+    Update = 6,
+    Delete = 7,
+}
+
+/// The arguments of a call, and what its answer refers to.
+#[derive(Debug, Default)]
+pub(crate) struct Batch<'a> {
+    /// The transaction and the key of each step.
+    steps: Vec<(usize, &'a Key)>,
+    rows: Vec<[i64; 10]>,
+    pages: Vec<page::Encoded>,
+    data: Data,
+    /// The range of each place in `data`.
+    places: BTreeMap<&'a Collection, [i64; 2]>,
+    granting: u64,
+    putting: u64,
+    deleting: u64,
+}
+
+impl<'a> Batch<'a> {
+    pub(crate) fn new(places: &Places, txns: impl IntoIterator<Item = &'a Txn>) -> Self {
+        let mut batch = Self::default();
+        for (part, txn) in txns.into_iter().enumerate() {
+            batch.granting |= u64::from(txn.is_granting()) << part;
+            let steps = txn.guards().iter().map(of_guard).chain(txn.operations().iter().map(of_operation));
+            steps.for_each(|step| batch.add(places, part, &step));
+            for read in txn.reads() {
+                batch.pages.push(page::encode(places, &read.collection, &read.page, &mut batch.data));
+            }
+        }
+        batch
+    }
+
+    /// Adds the arguments that follow the number of the call.
+    pub(crate) fn complete(&self, call: Call) -> Call {
+        let call = call.number(self.granting).number(self.putting).number(self.deleting);
+        call.rows(&self.rows).rows(&self.pages).bytes(&self.data.0)
+    }
+
+    /// The keys of `part` among the `failed` steps, which count from 1.
+    pub(crate) fn conflicts(&self, part: usize, failed: &[usize]) -> Vec<Key> {
+        let steps = failed.iter().filter_map(|step| self.steps.get(step.checked_sub(1)?));
+        let mut keys: Vec<Key> = steps.filter(|(of, _)| *of == part).map(|(_, key)| (*key).clone()).collect();
+        keys.sort();
+        keys.dedup();
+        keys
+    }
+
+    fn add(&mut self, places: &Places, part: usize, step: &Step<'a>) {
+        match step.kind {
+            Kind::Create | Kind::CreateOwned | Kind::Update => self.putting |= 1 << part,
+            Kind::Delete => self.deleting |= 1 << part,
+            Kind::Absent | Kind::Present | Kind::Unchanged | Kind::Held => {}
+        }
+        let collection = step.key.collection();
+        let place = self.places.entry(collection);
+        let place = *place.or_insert_with(|| self.data.add(&places.place(collection.segments())));
+        let name = self.data.add(step.key.name().as_str().as_bytes());
+        let value = self.data.add(step.value);
+        let revisions =
+            step.stamp.map_or([0, 0], |it| [it.created(), it.modified()].map(|at| bigint(at.as_u64())));
+        let mut row = [0; 10];
+        row.copy_from_slice([[bigint(part), step.kind as i64], revisions, place, name, value].as_flattened());
+        self.rows.push(row);
+        self.steps.push((part, step.key));
+    }
+}
+
+struct Step<'a> {
+    kind: Kind,
+    key: &'a Key,
+    stamp: Option<&'a Stamp>,
+    value: &'a [u8],
+}
+
+fn of_guard(guard: &Guard) -> Step<'_> {
+    let (kind, stamp) = match guard {
+        Guard::Absent(_) => (Kind::Absent, None),
+        Guard::Present(_) => (Kind::Present, None),
+        Guard::Unchanged(stamp) => (Kind::Unchanged, Some(stamp)),
+        Guard::Held(stamp) => (Kind::Held, Some(stamp)),
+        _ => unreachable!("the contract of this release has no other guard"),
+    };
+    Step { kind, key: guard.key(), stamp, value: &[] }
+}
+
+fn of_operation(operation: &Operation) -> Step<'_> {
+    let key = operation.key();
+    match operation {
+        Operation::Create { value, owned, .. } => {
+            Step { kind: if *owned { Kind::CreateOwned } else { Kind::Create }, key, stamp: None, value }
+        }
+        Operation::Update { stamp, value } => Step { kind: Kind::Update, key, stamp: Some(stamp), value },
+        Operation::Delete { stamp } => Step { kind: Kind::Delete, key, stamp: Some(stamp), value: &[] },
+        _ => unreachable!("the contract of this release has no other operation"),
+    }
+}
+
+/// The stamps of the operations of `txn`, once it is applied at `revision`.
+pub(crate) fn stamps(txn: &Txn, revision: Revision) -> Vec<Option<Stamp>> {
+    let stamp = |operation: &Operation| {
+        let created = match operation {
+            Operation::Create { .. } => revision,
+            Operation::Update { stamp, .. } => stamp.created(),
+            _ => return None,
+        };
+        Some(Stamp::new(operation.key().clone(), created, revision, Bytes::new()))
+    };
+    txn.operations().iter().map(stamp).collect()
+}
+
+/// The collections that `txn` reads, compares or changes.
+pub(crate) fn collections(txn: &Txn) -> Vec<Collection> {
+    let keys = txn.guards().iter().map(Guard::key).chain(txn.operations().iter().map(Operation::key));
+    let reads = txn.reads().iter().map(|read| &read.collection);
+    let mut collections: Vec<_> = keys.map(Key::collection).chain(reads).collect();
+    collections.dedup();
+    collections.into_iter().cloned().collect()
+}
+
+/// About how many bytes `txn` adds to a call.
+pub(crate) fn weight(txn: &Txn) -> usize {
+    let values: usize = txn.operations().iter().map(|operation| of_operation(operation).value.len()).sum();
+    2 * values + 512 * (txn.guards().len() + txn.operations().len() + txn.reads().len())
+}

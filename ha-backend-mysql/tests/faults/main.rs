@@ -1,0 +1,24 @@
+//! What only real servers can do: refuse, crash, be promoted and be restored. Each test has servers of
+//! its own: MariaDB, or MySQL with `HA_TEST_MYSQL=mysql`.
+#![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
+
+mod opening;
+mod rollbacks;
+mod running;
+mod site;
+#[path = "../support/mod.rs"]
+mod support;
+
+use std::process::ExitCode;
+
+use ha_conformance::servers::{holder, run_trials, trials};
+
+/// Each test brings up to three servers.
+const THREADS: usize = 3;
+
+fn main() -> ExitCode {
+    if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
+        return ended;
+    }
+    run_trials(THREADS, trials(&[], &[rollbacks::TESTS, running::TESTS, opening::TESTS]))
+}

@@ -1,0 +1,125 @@
+//! Connecting: the installation, rights, passwords, TLS, and what a server's settings lead to.
+
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+use ha_backend_mysql::{MysqlBackend, MysqlConfig};
+use ha_conformance::servers::rotation::Account;
+use ha_conformance::servers::testbed::run;
+use ha_conformance::servers::{Authority, Test, need};
+use ha_core::ErrorKind;
+use ha_core::runtime::TokioRuntime;
+
+use crate::site::{TTL, names, open, start, take, write};
+use crate::support::config;
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("opening":
+    processes_that_start_together_install_one_store_and_grant_at_once,
+    a_user_without_the_right_to_install_works_with_the_printed_grants,
+    a_wrong_setting_is_named_with_its_remedy,
+    a_password_can_rotate,
+    tls_proves_as_much_as_the_url_asks_for,
+    the_examination_names_settings_that_lose_commits,
+);
+
+async fn assert_refused(url: &str, kind: ErrorKind, words: &str) {
+    let error = open(url).await.unwrap_err();
+    let text = format!("{error} {error:?}");
+    assert!(error.kind() == kind && text.contains(words) && !text.contains("trustno1"), "{url}: {error:?}");
+}
+
+fn processes_that_start_together_install_one_store_and_grant_at_once() {
+    let server = start(&[]);
+    let url = format!("mysql+pymysql://app@{}/app?charset=utf8", server.address());
+    run(async {
+        let sessions = join_all((0..8).map(|_| open(&url))).await;
+        for (number, session) in sessions.iter().enumerate() {
+            write(&**session.as_ref().unwrap(), take(&number.to_string())).await;
+        }
+        let by_socket = format!("mariadb://app@localhost/app?unix_socket={}", server.socket().display());
+        assert_eq!(names(&*open(&by_socket).await.unwrap()).await.len(), 8);
+    });
+}
+
+fn a_user_without_the_right_to_install_works_with_the_printed_grants() {
+    let server = start(&[]);
+    server.sql("create user plain@'%'; create table app.own (id int primary key); grant select on app.own to plain@'%'");
+    let url = format!("mysql://plain@{}/app", server.address());
+    run(async {
+        assert_refused(&url, ErrorKind::Denied, "hactl mysql-schema").await;
+        assert_refused(
+            &format!("{}?migrate=no", server.url()),
+            ErrorKind::Incompatible,
+            "hactl mysql-schema",
+        )
+        .await;
+        // The script can be repeated.
+        server.sql(&(config(&url).schema_sql().repeat(2) + &config(&url).grants_sql("plain", "%")));
+        let session = open(&format!("{url}?migrate=no")).await.unwrap();
+        write(&*session, take("lock")).await;
+        session.close().await.unwrap();
+    });
+}
+
+fn a_wrong_setting_is_named_with_its_remedy() {
+    let server = start(&["log_bin=binlog", "binlog_format=STATEMENT"]);
+    let address = server.address();
+    run(async {
+        assert_refused(&format!("mysql://app:trustno1@{address}/app"), ErrorKind::Denied, "its password")
+            .await;
+        assert_refused(&format!("mysql://app@{address}/other"), ErrorKind::Denied, "'other'").await;
+        assert_refused(&server.url(), ErrorKind::Incompatible, "binlog_format to ROW").await;
+        server.sql("set global binlog_format = 'MIXED'");
+        write(&*open(&server.url()).await.unwrap(), take("lock")).await;
+        server.sql("update app.hatk_store set format = 2");
+        assert_refused(&server.url(), ErrorKind::Incompatible, "upgrade this process").await;
+    });
+}
+
+fn a_password_can_rotate() {
+    let server = start(&[]);
+    server.sql("alter user app@'%' identified by 'first-secret'");
+    let account = Account::new(&server.url(), "first-secret", |url| {
+        Arc::new(MysqlBackend::new(MysqlConfig::from_url(url).unwrap()))
+    });
+    let rotate = |password: &str| {
+        server.sql(&format!("alter user app@'%' identified by '{password}'"));
+        server.disconnect();
+    };
+    run(account.follow_a_file(TTL * 3, rotate));
+}
+
+fn tls_proves_as_much_as_the_url_asks_for() {
+    let authority = need(Authority::new());
+    let stranger = need(Authority::new());
+    let identity = authority.certify("server", "DNS:db.test");
+    let files = [
+        format!("ssl_cert={}", identity.certificate.display()),
+        format!("ssl_key={}", identity.key.display()),
+    ];
+    let server = start(&[&files[0], &files[1], "require_secure_transport=1"]);
+    let url = |options: &str| format!("{}?{options}", server.url());
+    let [own, other] = [&authority, &stranger].map(|it| format!("ssl_ca={}", it.certificate().display()));
+    run(async {
+        for options in ["ssl_mode=preferred", "ssl-mode=REQUIRED", &format!("{own}&ssl_name=db.test")] {
+            open(&url(options)).await.unwrap();
+        }
+        assert_refused(&url(&own), ErrorKind::Denied, "not valid for name").await;
+        assert_refused(&url(&format!("{other}&ssl_mode=verify_ca")), ErrorKind::Denied, "certificate").await;
+        assert_eq!(open(&url("ssl_disabled=true")).await.unwrap_err().kind(), ErrorKind::Denied);
+    });
+}
+
+fn the_examination_names_settings_that_lose_commits() {
+    let server = start(&["log_bin=binlog", "sync_binlog=1"]);
+    run(async {
+        let backend = MysqlBackend::new(config(&server.url()));
+        let examine = async || backend.examine(Arc::new(TokioRuntime::current().unwrap())).await.unwrap();
+        let found = examine().await;
+        assert!(found.warnings.is_empty() && !found.is_galera && !found.is_verified, "{found:?}");
+        server.sql("set global innodb_flush_log_at_trx_commit = 2, sync_binlog = 0");
+        let warnings = examine().await.warnings.join("\n");
+        assert!(warnings.contains("trx_commit=2") && warnings.contains("sync_binlog=0"), "{warnings}");
+        assert_eq!(server.sql("show tables in app"), "", "the examination must install nothing");
+    });
+}

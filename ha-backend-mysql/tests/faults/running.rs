@@ -1,0 +1,109 @@
+//! A store in use: holders that die and freeze, and a server with tight limits.
+
+use ha_conformance::servers::testbed::run;
+use ha_conformance::servers::{Direction, Proxy, Test};
+use ha_core::ErrorKind;
+use ha_core::spi::{Page, Txn, WatchEvent, WatchTarget};
+
+use crate::site::{TESTBED, TTL, key, names, node, open, put, soon, start, things, write};
+
+pub(crate) const TESTS: &[Test] = ha_conformance::tests!("running":
+    no_two_holders_overlap_while_some_are_killed_and_frozen,
+    a_holder_that_renews_blindly_is_caught,
+    a_dropped_acquire_or_campaign_blocks_no_other_node,
+    a_client_that_stops_reading_blocks_no_other,
+    a_request_beyond_the_packet_limit_is_refused_and_the_session_goes_on,
+    a_holder_outlasts_killed_connections_and_a_refusal_of_new_ones,
+    the_log_stays_bounded_and_a_watch_that_it_has_left_behind_gets_a_snapshot,
+);
+
+fn no_two_holders_overlap_while_some_are_killed_and_frozen() {
+    TESTBED.kill_and_freeze_holders(&start(&[]));
+}
+
+fn a_holder_that_renews_blindly_is_caught() {
+    TESTBED.catch_blind_renewals(&start(&[]));
+}
+
+fn a_dropped_acquire_or_campaign_blocks_no_other_node() {
+    let server = start(&[]);
+    TESTBED.drop_acquires(&server);
+    TESTBED.drop_campaigns(&server);
+}
+
+fn a_client_that_stops_reading_blocks_no_other() {
+    let server = start(&[]);
+    let proxy = Proxy::start(server.address());
+    run(async {
+        let other = open(&server.url()).await.unwrap();
+        for number in 0..400 {
+            write(&*other, Txn::new().create(key(&number.to_string()), vec![0; 60_000])).await;
+        }
+        let frozen = open(&format!("mysql://app@{}/app?timeout=10m", proxy.address())).await.unwrap();
+        proxy.hold(Direction::ToClient);
+        let stuck = frozen.commit(put("frozen").read_back(things(), Page::by_name(1_000)));
+        let others = async {
+            crate::site::until(&server, "count(*) from app.hatk_entry where name = 'frozen'").await;
+            write(&*other, put("other")).await;
+            other.end(frozen.id()).await.unwrap();
+        };
+        tokio::select! {
+            answer = stuck => panic!("the answer has passed the proxy: {answer:?}"),
+            () = others => {}
+        }
+    });
+}
+
+fn a_request_beyond_the_packet_limit_is_refused_and_the_session_goes_on() {
+    let server = start(&["max_allowed_packet=1M"]);
+    run(async {
+        let session = open(&server.url()).await.unwrap();
+        let large = (0..20).fold(Txn::new(), |txn, n| txn.create(key(&n.to_string()), vec![0; 60_000]));
+        let error = session.commit(large).await.unwrap_err();
+        assert!(
+            error.kind() == ErrorKind::TooLarge && error.to_string().contains("max_allowed_packet"),
+            "{error}"
+        );
+        write(&*session, put("small")).await;
+        assert_eq!(names(&*session).await, ["small"]);
+    });
+}
+
+fn a_holder_outlasts_killed_connections_and_a_refusal_of_new_ones() {
+    let server = start(&[]);
+    run(async {
+        let node = node(&server.url(), "node", TTL * 2).await;
+        let guard = node.mutex("m").unwrap().acquire().await.unwrap();
+        server.disconnect();
+        let values = node.store().collection("c").unwrap();
+        assert!(soon("a write", values.create("a", "")).await.unwrap().is_done());
+        server.sql("alter user app@'%' with max_user_connections 1");
+        tokio::time::sleep(TTL * 3).await;
+        if !guard.is_valid() {
+            ha_conformance::timed_out("the lock is lost");
+        }
+    });
+}
+
+fn the_log_stays_bounded_and_a_watch_that_it_has_left_behind_gets_a_snapshot() {
+    let server = start(&[]);
+    let proxy = Proxy::start(server.address());
+    run(async {
+        let watching = open(&format!("mysql://app@{}/app?timeout=10m", proxy.address())).await.unwrap();
+        let mut watch = watching.watch(WatchTarget::Entry(key("early")));
+        assert!(matches!(watch.next().await, Some(WatchEvent::Snapshot { .. })));
+        let writer = open(&server.url()).await.unwrap();
+        let mut stamp = write(&*writer, put("busy")).await;
+        proxy.hold(Direction::ToServer);
+        write(&*writer, put("early")).await;
+        // This stands for as many commits.
+        server.sql("update app.hatk_space set revision = revision + 5000");
+        for _ in 0..40 {
+            stamp = write(&*writer, Txn::new().update(stamp, "")).await;
+        }
+        assert_eq!(server.sql("select count(*) <= 40 from app.hatk_change"), "1");
+        proxy.heal();
+        let event = soon("a snapshot", watch.next()).await.unwrap();
+        assert!(matches!(&event, WatchEvent::Snapshot { entries, .. } if entries.len() == 1), "{event:?}");
+    });
+}
