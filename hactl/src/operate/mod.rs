@@ -6,6 +6,8 @@ mod doctor;
 mod job;
 mod json_text;
 mod moving;
+#[cfg(feature = "mysql")]
+mod mysql_schema;
 mod name_file;
 mod partitions;
 #[cfg(feature = "postgres")]
@@ -72,6 +74,10 @@ pub(crate) enum Command {
     /// themselves
     #[cfg(feature = "postgres")]
     PostgresSchema(postgres_schema::Options),
+    /// Prints the SQL that installs a store in MySQL or MariaDB, for users that cannot install it
+    /// themselves
+    #[cfg(feature = "mysql")]
+    MysqlSchema(mysql_schema::Options),
     #[command(flatten)]
     Moving(moving::Command),
     /// Keeps fencing tokens increasing after a restore from backup; restart all nodes afterwards
@@ -125,6 +131,8 @@ impl Command {
             }
             #[cfg(feature = "postgres")]
             Self::PostgresSchema(options) => postgres_schema::run(&settings, &options),
+            #[cfg(feature = "mysql")]
+            Self::MysqlSchema(options) => mysql_schema::run(&settings, &options),
             Self::Moving(command) => Box::pin(command.run(settings)).await,
             Self::RaiseTokens { base } => {
                 Operator::write(settings, async |it| {

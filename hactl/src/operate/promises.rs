@@ -24,13 +24,13 @@ pub(super) struct Promise {
 pub(super) struct Servers {
     /// etcd and ZooKeeper only.
     has_unsafe_release: Option<bool>,
-    /// PostgreSQL only.
+    /// PostgreSQL, and MySQL if it is a node of Galera.
     is_replicated: Option<bool>,
     /// PostgreSQL only.
     allows_spare_standby: Option<bool>,
     /// PostgreSQL only.
     checks_revocation: bool,
-    /// PostgreSQL and Kubernetes only.
+    /// PostgreSQL, MySQL and Kubernetes only.
     pub(super) is_verified: Option<bool>,
 }
 
@@ -58,6 +58,16 @@ pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Se
                     checks_revocation: found.checks_revocation,
                     is_verified: Some(found.is_verified),
                 };
+            }
+            Err(error) => tracing::warn!(%error, "the server does not say how it is set up"),
+        }
+    }
+    #[cfg(feature = "mysql")]
+    if let Ok(config) = ha_backend_mysql::MysqlConfig::from_url(url) {
+        match ha_backend_mysql::MysqlBackend::new(config).examine(Arc::clone(&runtime)).await {
+            Ok(found) => {
+                let is_replicated = Some(found.is_galera);
+                return Servers { is_replicated, is_verified: Some(found.is_verified), ..Servers::default() };
             }
             Err(error) => tracing::warn!(%error, "the server does not say how it is set up"),
         }
@@ -92,6 +102,7 @@ pub(super) fn one_holder(url: &StoreUrl, capabilities: &Capabilities, servers: S
             }
         },
         Scheme::Postgres => one_holder_on_postgres(url, servers),
+        Scheme::Mysql => one_holder_on_mysql(url, servers),
         _ if choice(url, "first_use").as_deref() == Some("grant") => (
             Some(false),
             "two can hold a lock after the server comes back empty; remove first_use=grant from the URL",
@@ -150,6 +161,18 @@ fn one_holder_on_postgres(url: &StoreUrl, servers: Servers) -> (Option<bool>, &'
     }
 }
 
+fn one_holder_on_mysql(url: &StoreUrl, servers: Servers) -> (Option<bool>, &'static str) {
+    match (choice(url, "failover").as_deref(), servers.is_replicated) {
+        (_, Some(true)) => (Some(true), "one holder, also while the node of Galera that writes changes"),
+        (Some("none"), _) => (Some(true), "one holder, if no replica is ever promoted"),
+        _ => (
+            Some(false),
+            "two can hold a lock if a replica is promoted while the old primary still accepts writes; stop that \
+             one or make it read-only first, or add failover=none to the URL if none is ever promoted",
+        ),
+    }
+}
+
 /// The value of an option that the backends read in any letter case.
 pub(super) fn choice(url: &StoreUrl, option: &str) -> Option<String> {
     url.option(option).map(str::to_ascii_lowercase)
@@ -171,6 +194,12 @@ pub(super) fn verified_server(url: &StoreUrl, servers: Servers) -> Promise {
                 "sslmode=verify-full, or a socket of this machine, proves the server; no revocation list is used",
             ),
             met => (met, "only sslmode=verify-full proves the server; add it to the URL, with sslrootcert"),
+        },
+        Scheme::Mysql => match servers.is_verified {
+            Some(true) => {
+                (Some(true), "ssl_mode=verify_identity, or a socket of this machine, proves the server")
+            }
+            met => (met, "only ssl_mode=verify_identity proves the server; add it to the URL, with ssl_ca"),
         },
         Scheme::Kubernetes => match servers.is_verified {
             Some(true) => (Some(true), "TLS verifies the certificate of the API server"),
@@ -206,6 +235,9 @@ mod tests {
             ("zk://h", no, yes),
             ("zk://h", yes, no),
             ("zks://h?ca=/ca", None, None),
+            ("mysql://h", no, no),
+            ("mysql://h", yes, yes),
+            ("mariadb://h?failover=None", no, yes),
             ("postgres://h", no, no),
             ("postgres://h?failover=async", yes, no),
             ("postgres://h?failover=SYNC", no, yes),

@@ -60,8 +60,8 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
             kept = guarantees(&operator, is_verified).await;
             settings::leave(&operator.node).await;
         }
-        // These errors already suggest a fix, and the URL has no password or host.
-        Err(error) if scheme(&settings) == Some(Scheme::Kubernetes) => {
+        // These errors already suggest a fix.
+        Err(error) if matches!(scheme(&settings), Some(Scheme::Kubernetes | Scheme::Mysql)) => {
             findings.push(("store", Err(error.into())))
         }
         // These errors name the certificate, or which of libpq's sources gave the password.
@@ -113,7 +113,7 @@ fn can_be_set(vip: &Vip) -> Result<Passed> {
     })
 }
 
-/// Redis and PostgreSQL remember the longest ttl of any session, and withhold grants for that long
+/// Redis, PostgreSQL and MySQL remember the longest ttl of any session, and withhold grants for that long
 /// after a restart.
 fn forgets_ttls(settings: &Settings) -> bool {
     matches!(scheme(settings), Some(Scheme::Local | Scheme::Etcd | Scheme::Etcds | Scheme::Zk | Scheme::Zks))

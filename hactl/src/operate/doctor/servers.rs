@@ -3,7 +3,7 @@
 use super::Passed;
 use crate::operate::Operator;
 
-/// The visible settings of etcd and ZooKeeper under which their storage grows until it is full.
+/// The visible settings under which the storage of a server grows until it is full, or loses commits.
 pub(super) async fn storage_warnings(operator: &Operator) -> Vec<String> {
     let Ok((_, url)) = operator.settings.config.clone().into_builder() else { return Vec::new() };
     #[cfg(feature = "etcd")]
@@ -13,6 +13,11 @@ pub(super) async fn storage_warnings(operator: &Operator) -> Vec<String> {
     #[cfg(feature = "zk")]
     if let Ok(config) = ha_backend_zk::ZkConfig::from_url(&url) {
         return ha_backend_zk::ZkBackend::new(config).storage_warnings().await;
+    }
+    #[cfg(feature = "mysql")]
+    if let Ok(config) = ha_backend_mysql::MysqlConfig::from_url(&url) {
+        let found = ha_backend_mysql::MysqlBackend::new(config).examine(operator.node.runtime()).await;
+        return found.map(|found| found.warnings).unwrap_or_default();
     }
     // A build without those backends does not use it.
     _ = url;
@@ -58,6 +63,13 @@ async fn single_point_of_failure(operator: &Operator) -> Option<Result<Option<St
             }
         });
         return Some(reason.map(|reason| Some(reason.to_owned())));
+    }
+    #[cfg(feature = "mysql")]
+    if let Ok(config) = ha_backend_mysql::MysqlConfig::from_url(&url) {
+        let found = ha_backend_mysql::MysqlBackend::new(config).examine(runtime).await;
+        let reason = "another server helps only if it is writable, and the URL leads to it";
+        let has_choice = url.addresses().count() > 1;
+        return Some(found.map(|found| (!(found.is_galera && has_choice)).then(|| reason.to_owned())));
     }
     // A build without those backends uses neither.
     _ = (url, runtime);
