@@ -305,8 +305,8 @@ def _characteristics(url: str) -> tuple[Characteristics, ...]:
         found.append(Characteristics.DISTRIBUTED_ACROSS_PROCESSES)
     if scheme not in ("memory", "local"):
         found.append(Characteristics.DISTRIBUTED_ACROSS_HOSTS)
-    # Redis can forget its latest writes, and so can PostgreSQL if it promotes any standby.
-    is_asynchronous = scheme.startswith("postgres") and failover == "async"
+    # Redis can forget its latest writes, and so can a database that promotes any replica.
+    is_asynchronous = scheme.startswith(("postgres", "mysql", "mariadb")) and failover == "async"
     if not scheme.startswith("redis") and not is_asynchronous:
         found += [Characteristics.SEQUENTIAL, Characteristics.LINEARIZABLE]
     return tuple(found)

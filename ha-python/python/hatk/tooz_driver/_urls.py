@@ -83,8 +83,8 @@ def store_url(parsed: SplitResult, options: Mapping[str, Sequence[Any]]) -> str:
         url.scheme, url.hosts, url.path = "local", "", _IPC
     elif url.scheme == "zake":
         url.scheme, url.hosts, url.path = "memory", "", ""
-    elif url.scheme in ("memcached", "mysql"):
-        _refuse(f"there is no backend for {url.scheme}; choose etcd, zk, redis, postgres or local")
+    elif url.scheme == "memcached":
+        _refuse("there is no backend for memcached; choose etcd, zk, redis, postgres, mysql or local")
     return str(url)
 
 
