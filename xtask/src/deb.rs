@@ -19,13 +19,14 @@ const LIBRARIES: [&str; 7] =
 pub(crate) const UNITS: [&str; 3] = ["hactl.service", "hactl@.service", "hactl-crashes.service"];
 
 /// The files and folders of the repository that go into the package, with their destinations.
-const FILES: [(&str, &str); 8] = [
+const FILES: [(&str, &str); 9] = [
     ("CHANGELOG.md", "usr/share/doc/hactl/CHANGELOG.md"),
     ("hactl/README.md", "usr/share/doc/hactl/README.md"),
     ("hactl/debian/hactl.toml", "usr/share/doc/hactl/examples/hactl.toml"),
     ("examples/deploy/stackstorm", "usr/share/doc/hactl/examples/stackstorm"),
     ("examples/deploy/congress", "usr/share/doc/hactl/examples/congress"),
     ("examples/deploy/cloudify", "usr/share/doc/hactl/examples/cloudify"),
+    ("examples/deploy/rabbitmq", "usr/share/doc/hactl/examples/rabbitmq"),
     ("LICENSE-MIT", "usr/share/doc/hactl/LICENSE-MIT"),
     ("hactl/debian/copyright", "usr/share/doc/hactl/copyright"),
 ];
