@@ -84,7 +84,7 @@ def store_url(parsed: SplitResult, options: Mapping[str, Sequence[Any]]) -> str:
     elif url.scheme == "zake":
         url.scheme, url.hosts, url.path = "memory", "", ""
     elif url.scheme == "memcached":
-        _refuse("there is no backend for memcached; choose etcd, zk, redis, postgres, mysql or local")
+        _refuse("there is no backend for memcached; use etcd, zk, redis, postgres, mysql or local")
     return str(url)
 
 
