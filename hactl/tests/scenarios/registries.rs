@@ -89,11 +89,13 @@ fn an_outage_takes_no_entry_out_of_a_file(site: &Site) {
     site.write("t", TEMPLATE);
     let (proxy, url) = site.proxy();
     let one = Publisher::start(site, "one");
-    one.publish("api/a", b"1");
     let late = Publisher::start_at(site, &url, "late");
     late.publish("api/b", b"2");
     let _hactl = site.start("lb", &format!("hactl --ttl 60s --connect-timeout 3s {RENDER}"));
     site.wait_for_text("reloads", "\n");
+    // The watch begins after the first render, and only a change shows that it runs.
+    one.publish("api/a", b"1");
+    site.wait_for_text("out", "api/a one 1");
 
     let etcd = site.etcd.as_ref().unwrap().member(0);
     etcd.kill();
