@@ -181,7 +181,13 @@ async fn another_session_is_ended_as_a_whole(cx: Context) {
     for collection in ["c", "d"] {
         assert_eq!(names(&living.all(&cx.collection(collection)).await), ["persistent"]);
     }
-    refused(dead.renew().await, ErrorKind::SessionLost);
+    // A renewal is a single attempt. ZooKeeper may break or ignore the connection of the session that it ends.
+    let is_reported = async || {
+        let error = dead.renew().await.expect_err("an ended session must not be renewed");
+        assert!(matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Unavailable), "{error}");
+        error.kind() == ErrorKind::SessionLost
+    };
+    cx.assert_until("a renewal reports the end", 20, is_reported).await;
 }
 
 async fn an_ended_session_writes_nothing_any_more(cx: Context) {
