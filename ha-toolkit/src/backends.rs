@@ -106,7 +106,7 @@ fn missing(scheme: Scheme) -> String {
             format!("{scheme}: needs the feature `zk` of ha-toolkit; build with it")
         }
         scheme => format!(
-            "this release has no backend for {scheme}:, only for memory:, which serves one process, local:, etcd:, zk:, redis: and postgres:"
+            "this release has no backend for {scheme}:, only for memory:, which serves one process, local:, etcd:, zk:, redis:, postgres: and mysql:"
         ),
     }
 }

@@ -10,11 +10,11 @@ use std::process::{Command, Stdio};
 use crate::failure::Failure;
 use crate::hatk::Benchmark;
 use crate::workspace::Workspace;
-use crate::{command, console, executables, hatk, peers};
+use crate::{command, console, executables, hatk, peers, setup};
 
 /// The features for benchmarks. `metrics` stays off, as by default, because it would add overhead.
-const FEATURES: &str =
-    "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
+const FEATURES: &str = "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/mysql,\
+                        ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
 /// Packages that are excluded because they would enable more features.
 const WITHOUT_BENCHMARKS: [&str; 11] = [
     "*-kubernetes",
@@ -61,6 +61,9 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
         (PYTHON, _) | ("peers", [PYTHON]) => {}
         _ => {
             let mut cargo = named(workspace, name);
+            if *name == "mysql" {
+                setup::fetch(workspace, &["mariadb", "mariadbd", "postgres-15"])?;
+            }
             if *name == "peers" {
                 cargo.env("HA_BENCH_PEERS", peers::prepare(workspace, parts)?);
                 cargo.args(

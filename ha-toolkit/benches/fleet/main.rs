@@ -31,7 +31,9 @@ use rustix::process::{Resource, Rlimit, getrlimit, setpriority_process, setrlimi
 use idle::Fleet;
 use stores::Store;
 
-const BACKENDS: [&str; 6] = ["local", "etcd", "etcd-3.5", "zk", "redis", "postgres"];
+const BACKENDS: [&str; 7] = ["local", "etcd", "etcd-3.5", "zk", "redis", "postgres", "mysql"];
+/// The stores on which a node has several connections, each with a process or a thread of the server.
+const DATABASES: [&str; 2] = ["postgres", "mysql"];
 const PARTS: [&str; 9] =
     ["idle", "joins", "items", "names", "permits", "partitions", "recipes", "restarts", "trackers"];
 const SIZES: [usize; 4] = [1, 50, 200, 1_000];
@@ -73,9 +75,9 @@ fn main() -> Result<(), Failure> {
             }
         };
         let (mut parts, has_server) = (chosen(&PARTS, &named), shared.address().is_some());
-        // The other parts need more connections than PostgreSQL has.
+        // The other parts need more connections than a database has.
         parts.retain(|part| {
-            backend != "postgres" || ["names", "permits", "partitions", "recipes"].contains(part)
+            !DATABASES.contains(&backend) || ["names", "permits", "partitions", "recipes"].contains(part)
         });
         if parts.contains(&"idle") {
             runtime.block_on(measure(backend, &Store::start(backend, false)?, &shared))?;

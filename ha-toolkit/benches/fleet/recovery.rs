@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::stores::Store;
-use crate::{now, usage};
+use crate::{DATABASES, now, usage};
 
 const NAME: &str = "fleet";
 const PATIENCE: Duration = Duration::from_secs(180);
@@ -39,7 +39,7 @@ impl Work {
     fn ttl(self, store: &Store) -> Duration {
         Duration::from_secs(match (self, store) {
             (Self::Partitions(_), _) => 20,
-            (Self::Recipes, Store::Postgres(_)) => 30,
+            (Self::Recipes, Store::Postgres(_) | Store::Mysql(_)) => 30,
             (Self::Recipes, _) => 10,
         })
     }
@@ -47,7 +47,7 @@ impl Work {
 
 /// The nodes run on `runtime`.
 pub(crate) async fn partitions(backend: &str, runtime: &Handle) -> Result<(), Failure> {
-    let most = if backend == "postgres" { 150 } else { 1_000 };
+    let most = if DATABASES.contains(&backend) { 150 } else { 1_000 };
     let mut bytes = Vec::new();
     for size in [100, most] {
         println!("\n{backend}, {size} members with {PARTITIONS_PER_MEMBER} partitions each");

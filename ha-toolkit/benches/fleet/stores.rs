@@ -7,6 +7,7 @@ use ha_conformance::Missing;
 use ha_conformance::figures::{Failure, failed};
 use ha_conformance::servers::Folder;
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::mysql::{Flavor, Mysql};
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
@@ -18,6 +19,7 @@ pub(crate) enum Store {
     ZooKeeper(ZooKeeper),
     Redis(Redis),
     Postgres(Postgres),
+    Mysql(Mysql),
 }
 
 impl Store {
@@ -33,6 +35,7 @@ impl Store {
             "redis" if persists => Self::Redis(Redis::builder().start()?),
             "redis" => Self::Redis(Redis::builder().without_persistence().start()?),
             "postgres" => Self::Postgres(Postgres::start(15, &["max_connections = 1000"])?),
+            "mysql" => Self::Mysql(Mysql::start(Flavor::under_test(), &[])?),
             _ => Self::Local(Folder::new("fleet")),
         })
     }
@@ -44,6 +47,7 @@ impl Store {
             Self::ZooKeeper(zookeeper) => Some(zookeeper.member(0).client_address()),
             Self::Redis(redis) => Some(redis.server(0).address()),
             Self::Postgres(postgres) => Some(postgres.address()),
+            Self::Mysql(mysql) => Some(mysql.address()),
         }
     }
 
@@ -55,6 +59,7 @@ impl Store {
             Self::ZooKeeper(_) => format!("zk://{address}"),
             Self::Redis(_) => format!("redis://{address}?first_use=grant"),
             Self::Postgres(postgres) => postgres.url(),
+            Self::Mysql(mysql) => mysql.url(),
         }
     }
 
@@ -64,6 +69,7 @@ impl Store {
             Self::Etcd(etcd) => etcd.member(0).process_id(),
             Self::ZooKeeper(zookeeper) => zookeeper.member(0).process_id(),
             Self::Redis(redis) => redis.server(0).process_id(),
+            Self::Mysql(mysql) => mysql.process_id(),
         }
     }
 
@@ -79,6 +85,7 @@ impl Store {
             Self::Etcd(etcd) => &**etcd.member(0),
             Self::ZooKeeper(zookeeper) => &**zookeeper.member(0),
             Self::Redis(redis) => &**redis.server(0),
+            Self::Mysql(mysql) => &**mysql,
         };
         host.kill();
         tokio::time::sleep(outage).await;
@@ -94,7 +101,7 @@ impl Store {
     /// How many requests the server has received since its start, by its own count.
     pub(crate) fn requests(&self) -> Result<f64, Failure> {
         let count = match self {
-            Self::Local(_) | Self::Postgres(_) => None,
+            Self::Local(_) | Self::Postgres(_) | Self::Mysql(_) => None,
             Self::Etcd(etcd) => {
                 etcd.member(0).metrics().map(|text| sum(&text, &["grpc_server_msg_received_total{"], "} "))
             }
