@@ -234,8 +234,8 @@ fn a_standby_only_renews_its_session(site: &Site) {
     let processes = [standby.0.id(), standby.guard()];
     let activity =
         || (proxy.passed(Direction::ToServer), processes.map(|pid| status(pid, "voluntary_ctxt_switches:")));
-    // The ZooKeeper client pings an idle server, and a PostgreSQL watch polls once a second.
-    if !matches!(site.store, Store::ZooKeeper | Store::Postgres) {
+    // The ZooKeeper client pings an idle server, and the watches of PostgreSQL and MySQL poll.
+    if !matches!(site.store, Store::ZooKeeper | Store::Postgres | Store::Mysql) {
         // A Redis watch polls again after three seconds.
         let quiet = Duration::from_secs(if matches!(site.store, Store::Redis) { 2 } else { 3 });
         site.wait(&format!("{quiet:?} in which it neither sends nor wakes"), || {

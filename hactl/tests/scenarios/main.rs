@@ -4,7 +4,7 @@
 //! `HA_TEST_SAMPLE` adds a share of the others.
 //!
 //! With `HA_SOAK=1` the scenarios run all their rounds and print their measurements. With
-//! `HA_TEST_STORE=zk`, `redis` or `postgres`, the etcd scenarios run on that store instead.
+//! `HA_TEST_STORE=zk`, `redis`, `postgres` or `mysql`, the etcd scenarios run on that store.
 #![expect(clippy::unwrap_used, reason = "a scenario fails by panicking")]
 #![expect(clippy::print_stdout, reason = "a soak prints its figures")]
 
@@ -25,6 +25,7 @@ mod keys;
 mod listen;
 mod metrics;
 mod moving;
+mod mysql;
 mod names;
 mod old_worker;
 mod operator;
@@ -132,6 +133,7 @@ fn main() -> ExitCode {
         ("listen", listen::SCENARIOS),
         ("metrics", metrics::SCENARIOS),
         ("moving", moving::SCENARIOS),
+        ("mysql", mysql::SCENARIOS),
         ("operator", operator::SCENARIOS),
         ("parent", parent::SCENARIOS),
         ("names", names::SCENARIOS),
@@ -176,9 +178,10 @@ fn main() -> ExitCode {
 /// The store to use instead of etcd.
 fn other_store() -> Option<Store> {
     let name = std::env::var("HA_TEST_STORE").ok()?;
-    let store =
-        [Store::ZooKeeper, Store::Redis, Store::Postgres].into_iter().find(|it| it.to_string() == name);
-    assert!(store.is_some(), "HA_TEST_STORE is zk, redis or postgres");
+    let store = [Store::ZooKeeper, Store::Redis, Store::Postgres, Store::Mysql]
+        .into_iter()
+        .find(|it| it.to_string() == name);
+    assert!(store.is_some(), "HA_TEST_STORE is zk, redis, postgres or mysql");
     store
 }
 

@@ -6,18 +6,18 @@ use ha_conformance::released::{Connect, judge_journey};
 use ha_conformance::servers::testbed;
 use rustix::process::Signal;
 
-use crate::site::{ALL_AND_POSTGRES, Site, Store};
+use crate::site::{EACH_STORE, Site, Store};
 
 crate::scenarios! {
     a_service_moves_while_it_runs_though_the_command_is_killed on ETCD,
     a_move_wins_a_race_against_starting_processes on ETCD,
     an_export_is_imported_only_whole_and_with_growing_tokens on FILE,
     a_move_with_bad_input_changes_nothing on FILE,
-    the_commands_of_a_worker_and_of_an_operator_work_on_a_retired_source on ALL_AND_POSTGRES,
+    the_commands_of_a_worker_and_of_an_operator_work_on_a_retired_source on EACH_STORE,
     a_backup_is_checked_and_restored_in_each_form on FILE,
     an_export_destroys_no_other_file on FILE,
     a_source_reopens_only_with_a_token_base_and_names_its_target on ETCD,
-    every_recipe_travels_through_five_stores_and_back on FILE,
+    every_recipe_travels_through_six_stores_and_back on FILE,
 }
 
 fn file(site: &Site, name: &str) -> String {
@@ -221,8 +221,8 @@ fn a_source_reopens_only_with_a_token_base_and_names_its_target(site: &Site) {
     assert!(token(site, &old) > base);
 }
 
-fn every_recipe_travels_through_five_stores_and_back(site: &Site) {
-    let others = ALL_AND_POSTGRES.iter().filter(|store| **store != Store::File);
+fn every_recipe_travels_through_six_stores_and_back(site: &Site) {
+    let others = EACH_STORE.iter().filter(|store| **store != Store::File);
     let sites = Vec::from_iter(others.map(|store| Site::new(*store)));
     let connect = |site: &Site| {
         let url = ha::StoreUrl::parse(&site.url).unwrap();

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::site::{Site, Store};
 
 crate::scenarios! {
-    doctor_says_which_promises_the_store_meets on ALL_AND_POSTGRES,
+    doctor_says_which_promises_the_store_meets on EACH_STORE,
 }
 
 fn doctor_says_which_promises_the_store_meets(site: &Site) {
@@ -25,7 +25,7 @@ fn doctor_says_which_promises_the_store_meets(site: &Site) {
             expect("?acks=0", json!([false, false]));
             expect("", json!([true, false]));
         }
-        Store::Postgres => {
+        Store::Postgres | Store::Mysql => {
             expect("", json!([false, false]));
             expect("?failover=none", json!([true, false]));
         }

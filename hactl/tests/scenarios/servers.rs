@@ -10,7 +10,7 @@ use ha_conformance::servers::{Call, Fate, Gateway, need};
 use crate::site::{Site, Store, text};
 
 crate::scenarios! {
-    each_request_passes_over_a_silent_first_server on ALL_AND_POSTGRES,
+    each_request_passes_over_a_silent_first_server on EACH_STORE,
     doctor_finds_each_request_that_a_proxy_breaks on ETCD,
     doctor_names_a_set_up_that_cannot_lose_a_server on ETCD,
     doctor_needs_no_longer_ttl_than_the_service on ETCD,
@@ -88,7 +88,7 @@ fn doctor_names_a_set_up_that_cannot_lose_a_server(site: &Site) {
             with_failovers_that_cannot_work(&redis, &expect);
             of_three("redis+sentinel", &hosts, "/main", &|| redis.sentinels()[0].kill());
         }
-        Store::File | Store::Postgres => {}
+        Store::File | Store::Postgres | Store::Mysql => {}
     }
 }
 

@@ -22,6 +22,9 @@ const REDIS_PARTS: &str = "local n, size = 0, {hash = 'HLEN', zset = 'ZCARD', st
 const POSTGRES_ROWS: &str = "select sum((xpath('//count/text()', query_to_xml(\
     format('select count(*) from ha.%I', tablename), false, false, '')))[1]::text::int) \
     from pg_tables where schemaname = 'ha'";
+/// The log of changes keeps a fixed number of revisions.
+const MYSQL_ROWS: &str = "use app; select (select count(*) from hatk_entry) \
+    + (select count(*) from hatk_session) + (select count(*) from hatk_receipt)";
 
 /// Counts all keys, znodes or rows, with the server's own tools.
 fn stored(site: &Site) -> usize {
@@ -59,6 +62,7 @@ fn stored(site: &Site) -> usize {
             let psql = need(Program::find(&format!("psql-{}", Postgres::OLDEST)));
             site.ok(&format!("{psql} -Atc \"{POSTGRES_ROWS}\" {}", site.url)).trim().parse().unwrap()
         }
+        Store::Mysql => site.mysql.as_ref().unwrap().sql(MYSQL_ROWS).parse().unwrap(),
     }
 }
 
@@ -153,6 +157,7 @@ pub(crate) fn benchmark() -> Trial {
             (Store::ZooKeeper, Some(9)),
             (Store::Redis, Some(6)),
             (Store::Postgres, None),
+            (Store::Mysql, None),
         ] {
             let site = Site::new(store);
             let trips = |command| round_trips(&site, command);

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::mysql::{Flavor, Mysql};
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
@@ -28,12 +29,17 @@ const PATIENCE: Duration = Duration::from_secs(90);
 pub(crate) const FILE: &[Store] = &[Store::File];
 pub(crate) const ETCD: &[Store] = &[Store::Etcd];
 pub(crate) const REDIS: &[Store] = &[Store::Redis];
-pub(crate) const SERVERS: &[Store] = &[Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres];
+pub(crate) const MYSQL: &[Store] = &[Store::Mysql];
+pub(crate) const SERVERS: &[Store] =
+    &[Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres, Store::Mysql];
 pub(crate) const BOTH: &[Store] = &[Store::File, Store::Etcd];
 pub(crate) const BOTH_AND_POSTGRES: &[Store] = &[Store::File, Store::Etcd, Store::Postgres];
 pub(crate) const ALL: &[Store] = &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis];
 pub(crate) const ALL_AND_POSTGRES: &[Store] =
     &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres];
+/// No release has MySQL, so the scenarios of upgrades leave it out.
+pub(crate) const EACH_STORE: &[Store] =
+    &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres, Store::Mysql];
 
 /// A service with a grandchild that has left its session. The whole tree shares one `flock`, so the
 /// next service can ask the kernel whether any part of it is still running.
@@ -53,13 +59,14 @@ pub(crate) enum Store {
     ZooKeeper,
     Redis,
     Postgres,
+    Mysql,
 }
 
 impl Store {
     fn url(self, server: SocketAddr) -> String {
         match self {
             Self::Redis => format!("redis://{server}?first_use=grant"),
-            Self::Postgres => format!("postgres://app@{server}/app"),
+            Self::Postgres | Self::Mysql => format!("{self}://app@{server}/app"),
             _ => format!("{self}://{server}"),
         }
     }
@@ -73,6 +80,7 @@ impl fmt::Display for Store {
             Self::ZooKeeper => "zk",
             Self::Redis => "redis",
             Self::Postgres => "postgres",
+            Self::Mysql => "mysql",
         })
     }
 }
@@ -94,6 +102,7 @@ impl Half {
 pub(crate) struct Site {
     pub(crate) store: Store,
     pub(crate) etcd: Option<Etcd>,
+    pub(crate) mysql: Option<Mysql>,
     pub(crate) url: String,
     /// Where the server of the store listens.
     pub(crate) server: Option<SocketAddr>,
@@ -118,7 +127,9 @@ pub(crate) struct Start {
 
 impl Site {
     pub(crate) fn new(store: Store) -> Self {
-        let (mut etcd, mut _other_server) = (None, None::<Box<dyn Any + Send + Sync>>);
+        let mut etcd = None;
+        let mut mysql = None;
+        let mut _other_server: Option<Box<dyn Any + Send + Sync>> = None;
         let server: Option<SocketAddr> = match store {
             Store::File => None,
             Store::Etcd => Some(etcd.insert(need(Etcd::builder().start())).member(0).client_address()),
@@ -140,11 +151,12 @@ impl Site {
                 _other_server = Some(Box::new(postgres));
                 Some(address)
             }
+            Store::Mysql => Some(mysql.insert(need(Mysql::start(Flavor::under_test(), &[]))).address()),
         };
         let folder = Folder::new("hactl");
         let file = || format!("local://{}/store.db", folder.path().display());
         let (url, has_run) = (server.map_or_else(file, |server| store.url(server)), Default::default());
-        let site = Self { store, etcd, url, server, release: None, has_run, _other_server, folder };
+        let site = Self { store, etcd, mysql, url, server, release: None, has_run, _other_server, folder };
         site.write("service", SERVICE);
         site.write("hactl.toml", "");
         site
