@@ -18,17 +18,19 @@ const LIBRARIES: [&str; 7] =
 /// The systemd units in `hactl/systemd`.
 pub(crate) const UNITS: [&str; 3] = ["hactl.service", "hactl@.service", "hactl-crashes.service"];
 
-/// The files and folders of the repository that go into the package, with their destinations.
+const DOCS: &str = "usr/share/doc/hactl";
+
+/// The files and folders of the repository that go into the package, with their paths below [`DOCS`].
 const FILES: [(&str, &str); 9] = [
-    ("CHANGELOG.md", "usr/share/doc/hactl/CHANGELOG.md"),
-    ("hactl/README.md", "usr/share/doc/hactl/README.md"),
-    ("hactl/debian/hactl.toml", "usr/share/doc/hactl/examples/hactl.toml"),
-    ("examples/deploy/stackstorm", "usr/share/doc/hactl/examples/stackstorm"),
-    ("examples/deploy/congress", "usr/share/doc/hactl/examples/congress"),
-    ("examples/deploy/cloudify", "usr/share/doc/hactl/examples/cloudify"),
-    ("examples/deploy/rabbitmq", "usr/share/doc/hactl/examples/rabbitmq"),
-    ("LICENSE-MIT", "usr/share/doc/hactl/LICENSE-MIT"),
-    ("hactl/debian/copyright", "usr/share/doc/hactl/copyright"),
+    ("CHANGELOG.md", "CHANGELOG.md"),
+    ("hactl/README.md", "README.md"),
+    ("hactl/debian/hactl.toml", "examples/hactl.toml"),
+    ("examples/deploy/stackstorm", "examples/stackstorm"),
+    ("examples/deploy/congress", "examples/congress"),
+    ("examples/deploy/cloudify", "examples/cloudify"),
+    ("examples/deploy/rabbitmq", "examples/rabbitmq"),
+    ("LICENSE-MIT", "LICENSE-MIT"),
+    ("hactl/debian/copyright", "copyright"),
 ];
 
 const COMPLETIONS: [(&str, &str); 3] = [
@@ -156,10 +158,7 @@ fn fill(workspace: &Workspace, contents: &Contents<'_>, tree: &Path) -> Result<(
     // `strip` supports only this machine's architecture.
     install.args((contents.program == binary).then_some("--strip"));
     command::run(install.arg(contents.program).arg(tree.join("usr/bin/hactl")))?;
-    manual::copy_pages(workspace, &tree.join("usr/share/doc/hactl/docs"))?;
-    for (from, to) in FILES {
-        command::run(Command::new("cp").arg("-R").arg(workspace.root().join(from)).arg(tree.join(to)))?;
-    }
+    copy_docs(workspace, &tree.join(DOCS))?;
     for unit in UNITS {
         let text = read(&workspace.root().join("hactl/systemd").join(unit))?;
         write(
@@ -173,6 +172,32 @@ fn fill(workspace: &Workspace, contents: &Contents<'_>, tree: &Path) -> Result<(
     let pages = tree.join("usr/share/man/man1");
     command::run(Command::new(binary).arg("man").arg(&pages))?;
     command::run(Command::new("gzip").args(["-9", "--no-name", "--recursive"]).arg(pages))
+}
+
+/// Copies the manual, the examples and the other documents, with links that work in `folder`.
+fn copy_docs(workspace: &Workspace, folder: &Path) -> Result<(), Failure> {
+    manual::copy_pages(workspace, &folder.join("docs"))?;
+    for (from, to) in FILES {
+        command::run(Command::new("cp").arg("-R").arg(workspace.root().join(from)).arg(folder.join(to)))?;
+    }
+    let repository = workspace.setting("repository")?;
+    let files = workspace.files()?;
+    let paths = files.iter().filter_map(|file| file.to_str());
+    for page in paths.filter(|path| path.ends_with(".md") && manual::path_in_manual(path).is_none()) {
+        let Some(copy) = packaged(page) else { continue };
+        let text = read(&workspace.root().join(page))?;
+        write(&folder.join(copy), &manual::relink(page, &text, &repository, packaged))?;
+    }
+    Ok(())
+}
+
+/// Where the package has a `path` of the repository, below [`DOCS`].
+fn packaged(path: &str) -> Option<String> {
+    if manual::path_in_manual(path).is_some() {
+        return Some(path.to_owned());
+    }
+    let (from, to) = FILES.iter().find(|(from, _)| Path::new(path).starts_with(from))?;
+    Some(path.replacen(from, to, 1))
 }
 
 /// Derives the version from `hactl --version`. With `~`, a pre-release sorts before its release.
@@ -242,6 +267,15 @@ mod tests {
         let headers =
             "  NEEDED  libc.so.6\n  0x0 0x00 07 GLIBC_2.34\n  GLIBC_2.4\n  GLIBC_2.2.5\n  GLIBC_PRIVATE\n";
         assert_eq!(dependencies(headers).unwrap(), "libc6 (>= 2.34), libgcc-s1");
+    }
+
+    #[test]
+    fn a_packaged_page_links_only_to_files_of_the_package() {
+        let text = "[a](../rabbitmq#b), [c](../../../docs/install.md#d) and [e](../../ha-postgres)";
+        assert_eq!(
+            manual::relink("examples/deploy/cloudify/README.md", text, "", packaged),
+            "[a](../rabbitmq#b), [c](../../docs/install.md#d) and e (`examples/ha-postgres`)"
+        );
     }
 
     #[test]

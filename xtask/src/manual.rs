@@ -59,21 +59,37 @@ fn pages(workspace: &Workspace) -> Result<Vec<String>, Failure> {
 }
 
 /// Makes a path of the repository relative to `docs`. Returns `None` if it is not in the manual.
-fn path_in_manual(path: &str) -> Option<&str> {
+pub(crate) fn path_in_manual(path: &str) -> Option<&str> {
     let inside = path.strip_prefix("docs/")?;
     let is_excluded = EXCLUDED.iter().any(|name| Path::new(inside).starts_with(name));
     (!is_excluded).then_some(inside)
 }
 
-/// Rewrites links that leave the manual to point at the repository. If that has no URL, they become
-/// plain text with the path.
+/// Rewrites the links that leave the manual.
 fn standalone(page: &str, text: &str, repository: &str) -> String {
+    relink(page, text, repository, |path| path_in_manual(path).map(|_| path.to_owned()))
+}
+
+/// Rewrites the links of `page` for a copy of some files of the repository. `copy_of` returns where the
+/// copy of a file is. Links to other files point at the repository. If that has no URL, they become
+/// plain text with the path.
+pub(crate) fn relink(
+    page: &str,
+    text: &str,
+    repository: &str,
+    copy_of: impl Fn(&str) -> Option<String>,
+) -> String {
+    let own = copy_of(page).unwrap_or_default();
     let mut result = text.to_owned();
     for (_, link) in markdown::links(text) {
-        let leaves = |(path, _): &(String, _)| path_in_manual(path).is_none();
-        let Some((path, anchor)) = markdown::resolve(page, link).filter(leaves) else { continue };
+        let Some((path, anchor)) = markdown::resolve(page, link) else { continue };
         let anchor = anchor.map(|anchor| format!("#{anchor}")).unwrap_or_default();
-        if !repository.is_empty() {
+        if let Some(copy) = copy_of(&path) {
+            if markdown::resolve(&own, link).is_some_and(|(reached, _)| reached != copy) {
+                let to_root = "../".repeat(own.matches('/').count());
+                result = with_link(&result, link, &format!("{to_root}{copy}{anchor}"));
+            }
+        } else if !repository.is_empty() {
             result = with_link(&result, link, &format!("{repository}/blob/HEAD/{path}{anchor}"));
         } else if let Some((start, rest)) = result.split_once(&format!("]({link})"))
             && let Some((before, title)) = start.rsplit_once('[')
