@@ -31,6 +31,8 @@ mod commit;
 mod config;
 mod error;
 mod examine;
+#[cfg(test)]
+mod fuzz_test;
 mod page;
 mod pool;
 mod read;

@@ -6,6 +6,8 @@ mod opening;
 mod rollbacks;
 mod running;
 mod site;
+mod soak;
+mod splitting;
 #[path = "../support/mod.rs"]
 mod support;
 
@@ -20,5 +22,7 @@ fn main() -> ExitCode {
     if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
         return ended;
     }
-    run_trials(THREADS, trials(&[], &[rollbacks::TESTS, running::TESTS, opening::TESTS]))
+    let mut trials = trials(&[], &[rollbacks::TESTS, running::TESTS, splitting::TESTS, opening::TESTS]);
+    trials.push(soak::trial());
+    run_trials(THREADS, trials)
 }

@@ -6,11 +6,15 @@ use ha_conformance::servers::{Test, need};
 use ha_core::ErrorKind;
 use ha_core::spi::{Revision, Session};
 
-use crate::site::{TTL, names, node, open, open_in, put, soon, start, take, until, url_of, write};
+use crate::site::{
+    TTL, names, node, open, open_in, put, soon, start, stop_replication, take, until, url_of, write,
+};
+use crate::support::config;
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("rollbacks":
     a_crash_holds_grants_back_also_in_a_new_namespace,
     a_new_process_notices_a_dump_that_was_restored_in_place,
+    a_store_without_its_witness_grants_a_lost_lock_again,
     a_running_process_notices_a_database_that_came_back_empty,
     a_session_leaves_a_read_only_primary_for_a_promoted_replica_that_lags,
     processes_that_list_the_nodes_of_galera_in_any_order_use_one,
@@ -28,7 +32,7 @@ fn a_crash_holds_grants_back_also_in_a_new_namespace() {
     run(async {
         let lost = write(&*open(&server.url()).await.unwrap(), take("lock")).await.created();
         // A restart is known by its second, and must not share it with the first start.
-        tokio::time::sleep(std::time::Duration::from_millis(2_100)).await;
+        until(&server, "unix_timestamp() > claimed div 1000000 + 1 from app.hatk_store").await;
         let lost = lost.max(write(&*open(&server.url()).await.unwrap(), take("late")).await.created());
         server.kill();
         server.restart();
@@ -41,17 +45,37 @@ fn a_new_process_notices_a_dump_that_was_restored_in_place() {
     let server = start(&[]);
     run(async {
         let session = open(&server.url()).await.unwrap();
-        write(&*session, put("kept")).await;
-        let dump = need(server.dump());
-        let lost = write(&*session, take("lock")).await.created();
-        // Tables are known by the second of their creation.
-        tokio::time::sleep(std::time::Duration::from_millis(1_100)).await;
-        server.sql(&dump);
+        let lost = lose_a_lock_by_a_restore(&server, &*session).await;
         let new = open(&server.url()).await.unwrap();
         assert_eq!(names(&*new).await, ["kept"]);
         assert_held_back(&*new, lost).await;
         assert!(session.renew().await.unwrap().lineage.generation() > 0);
     });
+}
+
+/// The broken variant, which shows that the witness is what the test above relies on.
+fn a_store_without_its_witness_grants_a_lost_lock_again() {
+    let server = start(&[]);
+    let blind = "drop procedure hatk_witness_v1;
+        create procedure hatk_witness_v1(with_tables boolean, out server varbinary(1024), out started bigint,
+            out installed bigint) set server = 'any', started = 0, installed = 0";
+    server.sql(&(config(&server.url()).schema_sql() + blind));
+    run(async {
+        let session = open(&server.url()).await.unwrap();
+        lose_a_lock_by_a_restore(&server, &*session).await;
+        write(&*open(&server.url()).await.unwrap(), take("lock")).await;
+    });
+}
+
+/// Restores a dump that has the entry `kept`, and lacks a lock of `session`. Returns that lock's revision.
+async fn lose_a_lock_by_a_restore(server: &Mysql, session: &dyn Session) -> Revision {
+    write(session, put("kept")).await;
+    let dump = need(server.dump());
+    let lost = write(session, take("lock")).await.created();
+    // Tables are known by the second of their creation, on a clock that can lag by some milliseconds.
+    until(server, "unix_timestamp() > claimed div 1000000 + 1 from app.hatk_store").await;
+    server.sql(&dump);
+    lost
 }
 
 fn a_running_process_notices_a_database_that_came_back_empty() {
@@ -70,8 +94,7 @@ fn a_running_process_notices_a_database_that_came_back_empty() {
 }
 
 fn a_session_leaves_a_read_only_primary_for_a_promoted_replica_that_lags() {
-    let flavor = Flavor::under_test();
-    let [primary, replica] = need(Mysql::with_replica(flavor));
+    let [primary, replica] = need(Mysql::with_replica(Flavor::under_test()));
     run(async {
         let alone = open(&replica.url()).await.unwrap_err();
         assert!(alone.to_string().contains("read-only"), "{alone}");
@@ -80,7 +103,7 @@ fn a_session_leaves_a_read_only_primary_for_a_promoted_replica_that_lags() {
         until(&replica, "count(*) from information_schema.routines where routine_name = 'hatk_probe_v1'")
             .await;
         until(&replica, "count(*) from app.hatk_entry").await;
-        replica.sql(if flavor == Flavor::Mariadb { "stop slave" } else { "stop replica" });
+        stop_replication(&replica);
         let lost = write(&*session, take("lock")).await.created();
 
         // This account could write on a read-only server.

@@ -4,8 +4,9 @@ use ha_conformance::servers::testbed::run;
 use ha_conformance::servers::{Direction, Proxy, Test};
 use ha_core::ErrorKind;
 use ha_core::spi::{Page, Txn, WatchEvent, WatchTarget};
+use mysql_async::prelude::Queryable;
 
-use crate::site::{TESTBED, TTL, key, names, node, open, put, soon, start, things, write};
+use crate::site::{TESTBED, TTL, key, names, node, open, put, soon, start, things, until, write};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("running":
     no_two_holders_overlap_while_some_are_killed_and_frozen,
@@ -14,6 +15,8 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("running":
     a_client_that_stops_reading_blocks_no_other,
     a_request_beyond_the_packet_limit_is_refused_and_the_session_goes_on,
     a_holder_outlasts_killed_connections_and_a_refusal_of_new_ones,
+    a_commit_that_loses_a_deadlock_is_applied_once,
+    a_connection_outlasts_the_wait_timeout_of_the_server,
     the_log_stays_bounded_and_a_watch_that_it_has_left_behind_gets_a_snapshot,
 );
 
@@ -43,7 +46,7 @@ fn a_client_that_stops_reading_blocks_no_other() {
         proxy.hold(Direction::ToClient);
         let stuck = frozen.commit(put("frozen").read_back(things(), Page::by_name(1_000)));
         let others = async {
-            crate::site::until(&server, "count(*) from app.hatk_entry where name = 'frozen'").await;
+            until(&server, "count(*) from app.hatk_entry where name = 'frozen'").await;
             write(&*other, put("other")).await;
             other.end(frozen.id()).await.unwrap();
         };
@@ -82,6 +85,42 @@ fn a_holder_outlasts_killed_connections_and_a_refusal_of_new_ones() {
         if !guard.is_valid() {
             ha_conformance::timed_out("the lock is lost");
         }
+    });
+}
+
+fn a_commit_that_loses_a_deadlock_is_applied_once() {
+    let server = start(&[]);
+    run(async {
+        let session = open(&format!("{}?timeout=1m", server.url())).await.unwrap();
+        let stamp = write(&*session, put("entry")).await;
+        let mut other = mysql_async::Conn::from_url(server.url() + "?prefer_socket=false").await.unwrap();
+        // The server rolls back the transaction that has written less.
+        let rows = vec!["(0)"; 100].join(",");
+        let heavy = format!(
+            "create table own (n int); start transaction; insert into own values {rows};
+             select * from hatk_entry for update"
+        );
+        other.query_drop(heavy).await.unwrap();
+        let deadlock = async {
+            // The server updates `innodb_trx` only for a reader that pauses longer.
+            while !server.sql("show engine innodb status").contains("LOCK WAIT") {
+                tokio::time::sleep(TTL / 100).await;
+            }
+            other.query_drop("select * from hatk_space for update; commit").await.unwrap();
+        };
+        let update = write(&*session, Txn::new().update(stamp.clone(), "new"));
+        let (updated, ()) = tokio::join!(update, soon("a deadlock", deadlock));
+        assert!(server.sql("show engine innodb status").contains("LATEST DETECTED DEADLOCK"));
+        assert_eq!(updated.modified().as_u64(), stamp.modified().as_u64() + 1);
+    });
+}
+
+fn a_connection_outlasts_the_wait_timeout_of_the_server() {
+    let server = start(&["wait_timeout=1"]);
+    run(async {
+        let session = open(&server.url()).await.unwrap();
+        until(&server, "count(*) from information_schema.processlist where user = 'app' and time >= 3").await;
+        write(&*session, put("later")).await;
     });
 }
 

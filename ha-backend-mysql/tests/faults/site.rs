@@ -85,3 +85,7 @@ pub(crate) async fn until(server: &Mysql, condition: &str) {
     };
     soon(condition, asking).await;
 }
+
+pub(crate) fn stop_replication(replica: &Mysql) {
+    replica.sql(if Flavor::under_test() == Flavor::Mariadb { "stop slave" } else { "stop replica" });
+}
