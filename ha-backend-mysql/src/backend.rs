@@ -55,6 +55,8 @@ impl MysqlBackend {
         capabilities.has_clock = true;
         capabilities.watches_tell_values = true;
         capabilities.watches_keep_order = true;
+        capabilities.hold_advice = "the server has restarted, taken over or been restored; the hold lasts for the \
+                                    longest ttl that any process has used in this namespace";
         // A promoted replica may lack commits, and the old primary may keep answering.
         capabilities.linearizable_reads = !config.has_failover;
         capabilities.survives_failover = !config.has_failover;

@@ -3,11 +3,12 @@
 //! Arguments are numbers and hexadecimal literals, which mean the same in every `sql_mode` and
 //! character set. Nothing is prepared, so a proxy may give each call another connection.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt::{Display, Write};
 
 use ha_core::Error;
-use ha_core::backend::RollbackState;
+use ha_core::backend::{Places, RollbackState};
+use ha_core::spi::{Collection, Name};
 use mysql_async::Value;
 
 use crate::error::malformed;
@@ -79,15 +80,43 @@ pub(crate) fn literal(bytes: &[u8]) -> String {
 }
 
 /// The places, names and values of a call, in one argument. The other arguments have ranges of it.
-#[derive(Debug, Default)]
-pub(crate) struct Data(pub(crate) Vec<u8>);
+#[derive(Debug)]
+pub(crate) struct Data<'a> {
+    places: &'a Places,
+    bytes: Vec<u8>,
+    /// The range of each place that is in `bytes`.
+    ranges: BTreeMap<Collection, [i64; 2]>,
+}
 
-impl Data {
+impl<'a> Data<'a> {
+    pub(crate) fn new(places: &'a Places) -> Self {
+        Self { places, bytes: Vec::new(), ranges: BTreeMap::new() }
+    }
+
+    pub(crate) fn place(&self, collection: &Collection) -> Vec<u8> {
+        self.places.place(collection.segments())
+    }
+
+    /// Returns the ranges of the place and of the name. The name is at the end.
+    pub(crate) fn add_key(&mut self, collection: &Collection, name: &Name) -> [i64; 4] {
+        if !self.ranges.contains_key(collection) {
+            let range = self.add(&self.place(collection));
+            self.ranges.insert(collection.clone(), range);
+        }
+        let [place_at, place_bytes] = self.ranges[collection];
+        let [name_at, name_bytes] = self.add(name.as_str().as_bytes());
+        [place_at, place_bytes, name_at, name_bytes]
+    }
+
     /// Appends `bytes`. Returns their position, which begins at 1, and their length.
     pub(crate) fn add(&mut self, bytes: &[u8]) -> [i64; 2] {
-        let range = [self.0.len() + 1, bytes.len()].map(bigint);
-        self.0.extend_from_slice(bytes);
+        let range = [self.bytes.len() + 1, bytes.len()].map(bigint);
+        self.bytes.extend_from_slice(bytes);
         range
+    }
+
+    pub(crate) fn as_bytes(&self) -> &[u8] {
+        &self.bytes
     }
 }
 
@@ -149,6 +178,11 @@ impl Row {
 
     pub(crate) fn number(&mut self) -> Result<u64, Error> {
         self.optional_number()?.ok_or_else(|| self.malformed())
+    }
+
+    /// Takes the last column.
+    pub(crate) fn last_number(&mut self) -> Result<u64, Error> {
+        Self::new(self.operation, Vec::from_iter(self.columns.next_back())).number()
     }
 
     pub(crate) fn malformed(&self) -> Error {

@@ -2,8 +2,10 @@
 //!
 //! The store names one server (`sql/history.sql`), and every other refuses calls. A process that finds
 //! none of its hosts named lets the first writable one take the store over, which counts as a rollback.
-//! So all processes that reach the same hosts agree on one, also among the nodes of Galera.
+//! So all processes that reach the same hosts agree on one, also among the nodes of Galera. A former
+//! primary that returns with its old data has seen fewer promotions, and loses against its successor.
 
+use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -19,7 +21,7 @@ use mysql_async::{Conn, DriverError, OptsBuilder};
 
 use crate::call::{Results, Row};
 use crate::config::{Endpoint, MysqlConfig};
-use crate::error::{Failure, unavailable};
+use crate::error::{At, Failure, unavailable};
 use crate::schema;
 
 /// How long the other hosts have to answer, once one has said that the store names it.
@@ -60,6 +62,8 @@ struct Candidate {
     connection: Connection,
     /// When it took the store over, if the store names it.
     named_since: Option<u64>,
+    /// How many promotions its copy of the store has seen.
+    promotions: u64,
 }
 
 impl Servers {
@@ -86,7 +90,7 @@ impl Dialer {
         }
         let mut chosen = match found {
             Some(found @ Candidate { named_since: Some(_), .. }) => found,
-            _ => self.choose(operation, password.as_ref()).await?,
+            _ => self.candidates(operation, password.as_ref()).await?.swap_remove(0),
         };
         if chosen.named_since.is_none() {
             chosen.connection.take_over(operation, self.servers.config.migrates).await?;
@@ -95,10 +99,12 @@ impl Dialer {
         Ok(chosen.connection)
     }
 
-    /// Connects to the server that [`dial`](Self::dial) would use, and changes nothing.
-    pub(crate) async fn visit(&self, operation: &'static str) -> Result<Connection, Error> {
+    /// Connects to each writable host, and changes nothing. The first is the one that
+    /// [`dial`](Self::dial) would use.
+    pub(crate) async fn visit(&self, operation: &'static str) -> Result<Vec<Connection>, Error> {
         let password = self.password(operation).await?;
-        Ok(self.choose(operation, password.as_ref()).await?.connection)
+        let candidates = self.candidates(operation, password.as_ref()).await?;
+        Ok(candidates.into_iter().map(|candidate| candidate.connection).collect())
     }
 
     async fn password(&self, operation: &'static str) -> Result<Option<Secret>, Error> {
@@ -107,8 +113,13 @@ impl Dialer {
         current.map(Some).map_err(|error| Error::new(error.kind(), operation).because(error.reason()))
     }
 
-    /// The host that has taken the store over last, or else the first writable one.
-    async fn choose(&self, operation: &'static str, password: Option<&Secret>) -> Result<Candidate, Error> {
+    /// The writable hosts, at least one. The best comes first: by its promotions, then by its takeover,
+    /// then by its place in the URL.
+    async fn candidates(
+        &self,
+        operation: &'static str,
+        password: Option<&Secret>,
+    ) -> Result<Vec<Candidate>, Error> {
         let endpoints = self.servers.config.endpoints.iter().enumerate();
         let mut probes: FuturesUnordered<_> = endpoints
             .map(|(at, endpoint)| async move { (at, self.probe(operation, endpoint, password).await) })
@@ -127,8 +138,11 @@ impl Dialer {
                 None => break,
             }
         }
-        let best = candidates.into_iter().max_by_key(|(at, it)| (it.named_since, std::cmp::Reverse(*at)));
-        best.map(|(_, candidate)| candidate).ok_or_else(|| self.summary(operation, errors))
+        if candidates.is_empty() {
+            return Err(self.summary(operation, errors));
+        }
+        candidates.sort_by_key(|(at, it)| (Reverse((it.promotions, it.named_since)), *at));
+        Ok(candidates.into_iter().map(|(_, candidate)| candidate).collect())
     }
 
     /// One error for all hosts. It is permanent only if that of each host is.
@@ -153,23 +167,21 @@ impl Dialer {
     ) -> Result<Candidate, Error> {
         let mut connection = self.connect(operation, endpoint, password).await?;
         self.servers.config.password.iter().for_each(PasswordSource::accepted);
-        let (is_read_only, named_since) = match connection.query(operation, "call hatk_probe_v1()").await {
-            Ok(mut results) => {
-                let mut row = results.row()?;
-                let is_read_only = row.number()? != 0;
-                let is_named = row.number()? != 0;
-                (is_read_only, is_named.then_some(row.number()?))
-            }
+        let mut row = match connection.query(operation, "call hatk_probe_v1()").await {
             Err(failure) if failure.lacks_schema() => {
-                let query = "select @@read_only not in ('0', 'OFF')";
-                (connection.query(operation, query).await?.row()?.number()? != 0, None)
+                connection.query(operation, "select @@read_only not in ('0', 'OFF'), 0, 0, 0").await?.row()?
             }
-            Err(failure) => return Err(failure.error),
+            answer => answer?.row()?,
         };
+        let is_read_only = row.number()? != 0;
+        let is_named = row.number()? != 0;
+        let named_since = is_named.then_some(row.number()?);
         if is_read_only {
-            return Err(unavailable(operation, "it is read-only; name the primary in the url").on(endpoint));
+            return Err(
+                unavailable(operation, "it is read-only; name the primary in the url").on(At(endpoint))
+            );
         }
-        Ok(Candidate { connection, named_since })
+        Ok(Candidate { connection, named_since, promotions: row.number()? })
     }
 
     /// Logs in at the first address of `endpoint` that answers.
@@ -196,9 +208,11 @@ impl Dialer {
             Endpoint::Host { name, port } => (name, *port),
         };
         let addresses = self.servers.resolver.resolve(name, port, config.connect_timeout).await;
-        let addresses = addresses.map_err(|error| unavailable(operation, error).on(endpoint))?;
-        let options = options.ip_or_hostname(name).tcp_port(port).ssl_opts(config.tls.for_connection());
-        let mut result = Err(unavailable(operation, "the name has no address").on(endpoint));
+        let addresses = addresses.map_err(|error| unavailable(operation, error).on(At(endpoint)))?;
+        let tls = config.tls.for_connection().await;
+        let tls = tls.map_err(|reason| Error::new(ErrorKind::Denied, operation).because(reason))?;
+        let options = options.ip_or_hostname(name).tcp_port(port).ssl_opts(tls);
+        let mut result = Err(unavailable(operation, "the name has no address").on(At(endpoint)));
         for address in addresses.iter().map(SocketAddr::ip) {
             result = self.log_in(operation, endpoint, options.clone().resolved_ips(Some([address]))).await;
             if !result.as_ref().is_err_and(Error::is_transient) {
@@ -227,7 +241,7 @@ impl Dialer {
         };
         let Some(conn) = within(&*self.runtime, config.connect_timeout, login).await else {
             let reason = format_args!("no login within {:?}; is the server running?", config.connect_timeout);
-            return Err(unavailable(operation, reason).on(endpoint));
+            return Err(unavailable(operation, reason).on(At(endpoint)));
         };
         let mut connection = Connection {
             conn: conn.map_err(|error| Failure::of(operation, endpoint, error))?,
@@ -246,12 +260,12 @@ impl Connection {
     pub(crate) async fn query(&mut self, operation: &'static str, sql: &str) -> Result<Results, Failure> {
         let Self { conn, endpoint, runtime, timeout, packet_max } = self;
         if sql.len() >= *packet_max {
-            return Err(Failure::unsent(Error::new(ErrorKind::TooLarge, operation).on(&*endpoint).because(
-                format_args!(
+            return Err(Failure::unsent(
+                Error::new(ErrorKind::TooLarge, operation).on(At(&*endpoint)).because(format_args!(
                     "the request has {} bytes; raise max_allowed_packet from {packet_max}",
                     sql.len()
-                ),
-            )));
+                )),
+            ));
         }
         let mut sets = VecDeque::new();
         let mut has_rows = false;
@@ -278,7 +292,7 @@ impl Connection {
             None => {
                 let reason =
                     format_args!("no answer within {timeout:?}; check the server's load and its log");
-                Err(Failure::unanswered(unavailable(operation, reason).on(&*endpoint)))
+                Err(Failure::unanswered(unavailable(operation, reason).on(At(&*endpoint))))
             }
         }
     }
@@ -297,7 +311,7 @@ impl Connection {
         self.packet_max = usize::try_from(row.number()?).unwrap_or(PACKET_MAX);
         let version = row.text()?;
         if !is_supported(&version) {
-            return Err(Error::new(ErrorKind::Incompatible, operation).on(&self.endpoint).because(
+            return Err(Error::new(ErrorKind::Incompatible, operation).on(At(&self.endpoint)).because(
                 format_args!("its version is {version:?}; use MySQL 8 or MariaDB 10.6, or a later one"),
             ));
         }
@@ -308,11 +322,15 @@ impl Connection {
     async fn take_over(&mut self, operation: &'static str, may_install: bool) -> Result<(), Error> {
         match self.query(operation, "call hatk_probe_v1()").await {
             Ok(_) => {}
-            Err(failure) if failure.lacks_schema() && may_install => schema::install(self, operation).await?,
+            Err(failure) if failure.lacks_schema() && may_install => {
+                schema::install(self, operation)
+                    .await
+                    .map_err(|failure| not_installed(operation, failure))?;
+            }
             Err(failure) if failure.lacks_schema() => {
-                return Err(Error::new(ErrorKind::Incompatible, operation).on(&self.endpoint).because(
+                return Err(Error::new(ErrorKind::Incompatible, operation).on(At(&self.endpoint)).because(
                     "the store is not installed or not granted to this user, and the url has migrate=no; \
-                     run the output of `hactl mysql-schema`",
+                     run the output of `hactl mysql-schema`, and then that of `hactl mysql-schema --account USER`",
                 ));
             }
             Err(failure) => return Err(failure.error),
@@ -320,6 +338,19 @@ impl Connection {
         self.query(operation, "call hatk_claim_v1()").await?;
         Ok(())
     }
+}
+
+/// The server names only the privilege that the installation lacks, which a plain user does not need.
+fn not_installed(operation: &'static str, failure: Failure) -> Error {
+    if failure.error.kind() != ErrorKind::Denied {
+        return failure.error;
+    }
+    let reason = "the store is not installed or its procedures are not granted to this user, who may not install \
+                  it; run the output of `hactl mysql-schema`, and then that of `hactl mysql-schema --account USER`";
+    Error::new(ErrorKind::Denied, operation)
+        .on(failure.error.subject())
+        .because(reason)
+        .with_source(failure.error)
 }
 
 fn is_supported(version: &str) -> bool {

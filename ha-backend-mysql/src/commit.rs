@@ -194,12 +194,15 @@ fn decide(
     };
     let failed = String::from_utf8(row.optional_bytes()?.unwrap_or_default()).unwrap_or_default();
     let failed: Vec<usize> = failed.split(',').filter_map(|step| step.parse().ok()).collect();
-    let has_reads = parts.iter().any(|part| !part.plan.txn.reads().is_empty());
-    let read_at = if has_reads { session.learn(COMMIT, &mut results.row()?)? } else { state };
+    let read_at = if batch.pages.is_empty() { state } else { session.learn(COMMIT, &mut results.row()?)? };
+    let mut pages = batch.pages.rows(&mut results)?.into_iter();
     let mut attempts = Vec::with_capacity(parts.len());
     for (at, Part { plan: Plan { txn, .. }, .. }) in parts.iter().enumerate() {
-        let reads =
-            txn.reads().iter().map(|it| page::listing(&it.collection, &it.page, results.rows()?, read_at));
+        let reads = txn
+            .reads()
+            .iter()
+            .zip(&mut pages)
+            .map(|(it, rows)| page::listing(&it.collection, &it.page, rows, read_at));
         let reads = reads.collect::<Result<_, _>>()?;
         attempts.push(if has_bit(refused, at) {
             refusal(txn, batch.conflicts(at, &failed), state)

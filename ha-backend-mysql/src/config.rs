@@ -12,7 +12,16 @@ use crate::tls::{self, Tls};
 const OPTIONS: &[&str] =
     &["connect_timeout", "failover", "hold", "migrate", "poll", "timeout", "unix_socket"];
 /// Options of SQLAlchemy and its drivers that concern only the service's own queries.
-const IGNORED: &[&str] = &["autocommit", "binary_prefix", "charset", "collation", "plugin", "use_unicode"];
+const IGNORED: &[&str] = &[
+    "autocommit",
+    "binary_prefix",
+    "charset",
+    "collation",
+    "plugin",
+    "read_timeout",
+    "use_unicode",
+    "write_timeout",
+];
 
 /// Where a MySQL or MariaDB store is, and how to use it.
 #[derive(Clone, Debug)]

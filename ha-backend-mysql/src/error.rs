@@ -11,10 +11,22 @@ const READ_ONLY: u16 = 45_002;
 const ELSEWHERE: u16 = 45_003;
 const NEWER_FORMAT: u16 = 45_004;
 
+const TLS_ADVICE: &str = "check ssl_ca and ssl_name in the url. The certificate needs a subjectAltName, \
+                          which the one that MySQL generates lacks";
+
 const ROUTINE_EXISTS: u16 = 1_304;
 const NO_SUCH_ROUTINE: u16 = 1_305;
 const NO_SUCH_TABLE: u16 = 1_146;
 const NO_RIGHT_TO_EXECUTE: u16 = 1_370;
+
+/// A server as the subject of an error.
+pub(crate) struct At<'a>(pub(crate) &'a dyn fmt::Display);
+
+impl fmt::Display for At<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "at {}", self.0)
+    }
+}
 
 /// A request that has failed.
 #[derive(Clone, Debug)]
@@ -43,12 +55,12 @@ impl Failure {
             ),
             // This is how the stream reports a certificate that it rejects.
             mysql_async::Error::Io(IoError::Io(error)) if is_of_tls(error) => {
-                (ErrorKind::Denied, format!("{error}; check ssl_ca and ssl_name in the url"))
+                (ErrorKind::Denied, format!("{error}; {TLS_ADVICE}"))
             }
             mysql_async::Error::Io(IoError::Io(error)) => (ErrorKind::Unavailable, error.to_string()),
             other => (ErrorKind::Unavailable, other.to_string()),
         };
-        let error = Error::new(kind, operation).on(server).because(reason);
+        let error = Error::new(kind, operation).on(At(server)).because(reason);
         let error = error.with_store_full(matches!(code, Some(1_021 | 1_114))).with_source(source);
         Self { error, code, is_refusal: code.and_then(classify).is_some() }
     }
@@ -111,9 +123,10 @@ fn classify(code: u16) -> Option<(ErrorKind, &'static str)> {
         1_153 => (TooLarge, "raise max_allowed_packet to 16M"),
         1_045 | 1_130 | 1_698 | 1_820 | 1_862 | 3_118 | 4_151 => (Denied, "check the user and its password"),
         3_159 => (Denied, "the server requires TLS; remove ssl_mode=disabled"),
-        1_044 | 1_142 | 1_143 | NO_RIGHT_TO_EXECUTE => {
-            (Denied, "grant the user all on its database, or run the output of `hactl mysql-schema`")
-        }
+        1_044 | 1_142 | 1_143 | NO_RIGHT_TO_EXECUTE => (
+            Denied,
+            "grant the user all on its database, or run the output of `hactl mysql-schema --account USER`",
+        ),
         1_049 => (InvalidInput, "create the database, or correct the url"),
         1_665 => (Incompatible, "set binlog_format to ROW or MIXED"),
         _ => return None,

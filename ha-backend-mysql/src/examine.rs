@@ -15,18 +15,22 @@ const EXAMINE: &str = "examine the server";
 pub struct Examination {
     /// The host or the socket of the server that calls go to.
     pub server: String,
+    /// The hosts of the URL that answer and accept writes, beginning with `server`.
+    pub writable: Vec<String>,
     /// Its version, as it reports it.
     pub version: String,
     /// Whether it is a node of a Galera cluster.
     pub is_galera: bool,
     /// Whether connections prove the identity of the server, by TLS or by a socket of this machine.
     pub is_verified: bool,
-    /// The settings that lose commits or refuse some, each with what to do.
+    /// The settings that lose commits, refuse some or allow two holders, each with what to do.
     pub warnings: Vec<String>,
 }
 
 pub(crate) async fn server(dialer: &Dialer) -> Result<Examination, Error> {
-    let mut connection = dialer.visit(EXAMINE).await?;
+    let mut connections = dialer.visit(EXAMINE).await?;
+    let writable = Vec::from_iter(connections.iter().map(|it| it.endpoint.to_string()));
+    let connection = &mut connections[0];
     let mut values = BTreeMap::new();
     for mut row in connection.query(EXAMINE, "show global variables").await?.rows()? {
         let name = row.text()?;
@@ -35,12 +39,22 @@ pub(crate) async fn server(dialer: &Dialer) -> Result<Examination, Error> {
     }
     let value = |name: &str| values.get(name).map_or("", String::as_str);
     let is_socket = matches!(connection.endpoint, Endpoint::Socket(_));
+    let is_galera = value("wsrep_on") == "ON";
+    let mut warnings = warnings(value);
+    if writable.len() > 1 && !is_galera {
+        warnings.push(format!(
+            "{} accept writes, so a lock can have two holders; put read_only into the configuration of all but {}",
+            writable.join(" and "),
+            writable[0]
+        ));
+    }
     Ok(Examination {
         server: connection.endpoint.to_string(),
         version: value("version").to_owned(),
-        is_galera: value("wsrep_on") == "ON",
+        is_galera,
         is_verified: is_socket || dialer.servers.config.tls.verifies_identity(),
-        warnings: warnings(value),
+        warnings,
+        writable,
     })
 }
 

@@ -1,43 +1,98 @@
 //! Pages, as `hatk_pages_v1` takes and answers them.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use ha_core::Error;
-use ha_core::backend::{Places, SessionNumber};
+use ha_core::backend::SessionNumber;
 use ha_core::spi::{Collection, Entry, Listing, Name, Order, Page, Revision, Stamp, WatchTarget};
 
-use crate::call::{Data, Row, bigint};
+use crate::call::{Call, Data, Results, Row, bigint};
 use crate::session::State;
 
-const BY_NAME: i64 = 0;
-const ONLY: i64 = 1;
-const OLDEST: i64 = 2;
-const NEWEST: i64 = 3;
+const BY_NAME: u8 = 0;
+const OLDEST: u8 = 1;
+const NEWEST: u8 = 2;
 /// As the `up_to` of a read-back, the revision of its commit.
 const UP_TO_COMMIT: i64 = -1;
 
-/// The kind of a page, its most entries, its `up_to`, and the ranges of its place and its name.
-pub(crate) type Encoded = [i64; 7];
-
-/// Asks for one entry beyond the limit, which shows whether more follow.
-pub(crate) fn encode(places: &Places, collection: &Collection, page: &Page, data: &mut Data) -> Encoded {
-    let (kind, name, up_to) = match page.order() {
-        Order::Name { after } => (BY_NAME, after.as_ref(), 0),
-        Order::Only { name } => (ONLY, Some(name), 0),
-        Order::Newest { up_to } => (NEWEST, None, up_to.map_or(UP_TO_COMMIT, |it| bigint(it.as_u64()))),
-        _ => (OLDEST, None, 0),
-    };
-    let [place_at, place_bytes] = data.add(&places.place(collection.segments()));
-    let [name_at, name_bytes] = data.add(name.map_or("", Name::as_str).as_bytes());
-    [kind, bigint(page.limit() + 1), up_to, place_at, place_bytes, name_at, name_bytes]
+/// The pages of one call.
+///
+/// A page costs the server a statement, and all single entries share one. Gain: a runner that
+/// prefetches does 2.5 times as many items in `bench mysql`.
+#[derive(Debug, Default)]
+pub(crate) struct Pages {
+    /// The ranges of the place and the name of each single entry.
+    wanted: Vec<[i64; 4]>,
+    /// For each other page its kind, its most entries, its `up_to`, and the lengths of its place and its
+    /// name, as decimal numbers of a fixed width. The place and the name follow.
+    pages: Vec<u8>,
+    /// For each page that was added, whether it is a single entry.
+    is_single: Vec<bool>,
 }
 
-/// Asks for all of `target`.
-pub(crate) fn encode_whole(places: &Places, target: &WatchTarget, data: &mut Data) -> Encoded {
-    let (collection, name) = parts(target);
-    let page = name.map_or(Page::by_name(1), |name| Page::only(name.clone()));
-    let mut encoded = encode(places, collection, &page, data);
-    encoded[1] = i32::MAX.into();
-    encoded
+impl Pages {
+    /// Asks for one entry beyond the limit, which shows whether more follow.
+    pub(crate) fn add(&mut self, data: &mut Data<'_>, collection: &Collection, page: &Page) {
+        let most = page.limit() + 1;
+        match page.order() {
+            Order::Only { name } => self.add_single(data, collection, name),
+            Order::Name { after } => self.add_page(&data.place(collection), BY_NAME, most, 0, after.as_ref()),
+            Order::Newest { up_to } => {
+                let up_to = up_to.map_or(UP_TO_COMMIT, |it| bigint(it.as_u64()));
+                self.add_page(&data.place(collection), NEWEST, most, up_to, None);
+            }
+            _ => self.add_page(&data.place(collection), OLDEST, most, 0, None),
+        }
+    }
+
+    /// Asks for all of `target`.
+    pub(crate) fn add_whole(&mut self, data: &mut Data<'_>, target: &WatchTarget) {
+        match parts(target) {
+            (collection, Some(name)) => self.add_single(data, collection, name),
+            (collection, None) => self.add_page(&data.place(collection), BY_NAME, i32::MAX as usize, 0, None),
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.is_single.is_empty()
+    }
+
+    /// Adds the last arguments of a call.
+    pub(crate) fn complete(&self, call: Call, data: &Data<'_>) -> Call {
+        call.rows(&self.wanted).bytes(&self.pages).bytes(data.as_bytes())
+    }
+
+    /// Takes the rows of each page, in the order in which the pages were added.
+    pub(crate) fn rows(&self, results: &mut Results) -> Result<Vec<Vec<Row>>, Error> {
+        let mut singles = BTreeMap::new();
+        if !self.wanted.is_empty() {
+            for mut row in results.rows()? {
+                singles.insert(row.last_number()?, row);
+            }
+        }
+        let mut number = 0;
+        let rows_of = |is_single: &bool| {
+            if !is_single {
+                return results.rows();
+            }
+            number += 1;
+            Ok(Vec::from_iter(singles.remove(&number)))
+        };
+        self.is_single.iter().map(rows_of).collect()
+    }
+
+    fn add_single(&mut self, data: &mut Data<'_>, collection: &Collection, name: &Name) {
+        self.wanted.push(data.add_key(collection, name));
+        self.is_single.push(true);
+    }
+
+    fn add_page(&mut self, place: &[u8], kind: u8, most: usize, up_to: i64, after: Option<&Name>) {
+        let name = after.map_or("", Name::as_str);
+        let numbers = format!("{kind}{most:010}{up_to:019}{:04}{:03}", place.len(), name.len());
+        self.pages.extend([numbers.as_bytes(), place, name.as_bytes()].concat());
+        self.is_single.push(false);
+    }
 }
 
 /// The collection of `target`, and the name of its entry if it has only one.

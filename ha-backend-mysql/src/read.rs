@@ -13,7 +13,7 @@ use ha_core::spi::{
 
 use crate::call::{Data, bigint};
 use crate::error::{malformed, unavailable};
-use crate::page;
+use crate::page::{self, Pages};
 use crate::session::SessionInner;
 
 const LIST: &str = "list";
@@ -64,16 +64,15 @@ pub(crate) async fn pages(
     if requests.is_empty() {
         return Ok(Vec::new());
     }
-    let mut data = Data::default();
-    let encoded =
-        requests.iter().map(|(collection, page)| page::encode(&session.places, collection, page, &mut data));
-    let encoded: Vec<_> = encoded.collect();
+    let mut data = Data::new(&session.places);
+    let mut pages = Pages::default();
+    for (collection, page) in requests {
+        pages.add(&mut data, collection, page);
+    }
     let (state, mut results) =
-        session.ask(session.call(LIST, "read").null().null().rows(&encoded).bytes(&data.0)).await?;
-    requests
-        .iter()
-        .map(|(collection, page)| page::listing(collection, page, results.rows()?, state))
-        .collect()
+        session.ask(pages.complete(session.call(LIST, "read").null().null(), &data)).await?;
+    let answered = requests.iter().zip(pages.rows(&mut results)?);
+    answered.map(|((collection, page), rows)| page::listing(collection, page, rows, state)).collect()
 }
 
 /// The cursor is the last name of a page.

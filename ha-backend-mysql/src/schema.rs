@@ -19,18 +19,27 @@ const FILES: [&str; 5] = [
 /// A procedure keeps the mode that it was created in, whatever that of the server or its caller is.
 const MODE: &str = "set session sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'";
 
-/// The abbreviations in `commits.sql`. SQL cannot name a `json_table` once for several statements.
-const ABBREVIATIONS: [(&str, &str); 4] = [
+const CREATE_IF_MISSING: &str = "create procedure /*!80029 if not exists */ /*M! if not exists */ ";
+
+/// The abbreviations in the files. SQL cannot name a `json_table` once for several statements, and a call of
+/// a procedure costs as much as a query.
+const ABBREVIATIONS: [(&str, &str); 7] = [
     (
+        // MariaDB scans a row from its start for each column, so the long numbers come last.
         "$steps",
-        "json_table(steps, '$[*]' columns (step for ordinality, part int path '$[0]', kind int path '$[1]', \
-         created bigint path '$[2]', modified bigint path '$[3]', place_at int path '$[4]', \
-         place_bytes int path '$[5]', name_at int path '$[6]', name_bytes int path '$[7]', \
-         value_at int path '$[8]', value_bytes int path '$[9]')) s",
+        "json_table(steps, '$[*]' columns (step for ordinality, $ranges, value_bytes int path '$[4]', \
+         kind int path '$[5]', part int path '$[6]', created bigint path '$[7]', modified bigint path '$[8]')) s",
+    ),
+    ("$wanted", "json_table(wanted, '$[*]' columns (step for ordinality, $ranges)) s"),
+    (
+        "$ranges",
+        "place_at int path '$[0]', place_bytes int path '$[1]', name_at int path '$[2]', \
+         name_bytes int path '$[3]'",
     ),
     ("$place", "substring(data, s.place_at, s.place_bytes)"),
     ("$name", "substring(data, s.name_at, s.name_bytes)"),
-    ("$value", "substring(data, s.value_at, s.value_bytes)"),
+    ("$value", "substring(data, s.name_at + s.name_bytes, s.value_bytes)"),
+    ("$now", "timestampdiff(microsecond, '1970-01-01 00:00:00', utc_timestamp(6))"),
 ];
 
 /// Creates what is missing.
@@ -47,9 +56,8 @@ pub(crate) async fn install(connection: &mut Connection, operation: &'static str
 pub(crate) fn script(database: &str) -> String {
     let mut script = format!("use {};\n{MODE};\ndelimiter //\n", quote(database));
     for statement in statements() {
-        if let Some(name) = name_behind("create procedure ", &statement) {
-            _ = writeln!(script, "drop procedure if exists {name}//");
-        }
+        // Dropping a procedure would revoke its grants. Each server reads only its own comment.
+        let statement = statement.replacen("create procedure ", CREATE_IF_MISSING, 1);
         _ = writeln!(script, "{statement}//");
     }
     script + "delimiter ;\n"

@@ -98,32 +98,53 @@ impl Tls {
     }
 
     /// The options of a new connection, or `None` for plain text. It reads the files each time, so
-    /// renewed certificates need no restart.
+    /// renewed certificates need no restart. The error says which file is unusable.
     #[cfg(feature = "tls")]
-    pub(crate) fn for_connection(&self) -> Option<SslOpts> {
+    pub(crate) async fn for_connection(&self) -> Result<Option<SslOpts>, String> {
         if self.mode == Mode::Disabled {
-            return None;
+            return Ok(None);
         }
         // The library would panic if the program has several providers and no default. An error
         // means that there is a default.
         drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
-        let identity = self.identity.clone();
-        let identity =
-            identity.map(|(chain, key)| mysql_async::ClientIdentity::new(chain.into(), key.into()));
+        let mut roots = Vec::new();
+        if let Some(authority) = &self.authority {
+            roots.push(read("ssl_ca", authority).await?.into());
+        }
+        let mut identity = None;
+        if let Some((chain, key)) = &self.identity {
+            let chain = read("ssl_cert", chain).await?;
+            identity =
+                Some(mysql_async::ClientIdentity::new(chain.into(), read("ssl_key", key).await?.into()));
+        }
         let options = SslOpts::default()
-            .with_root_certs(self.authority.clone().into_iter().map(Into::into).collect())
+            .with_root_certs(roots)
             .with_disable_built_in_roots(self.authority.is_some())
             .with_client_identity(identity)
             .with_danger_tls_hostname_override(self.name.clone())
             .with_danger_accept_invalid_certs(self.mode < Mode::VerifyCa)
             .with_danger_skip_domain_validation(self.mode < Mode::VerifyIdentity);
-        Some(options)
+        Ok(Some(options))
     }
 
     #[cfg(not(feature = "tls"))]
-    pub(crate) fn for_connection(&self) -> Option<SslOpts> {
-        None
+    pub(crate) fn for_connection(&self) -> impl Future<Output = Result<Option<SslOpts>, String>> {
+        std::future::ready(Ok(None))
     }
+}
+
+/// Reads the file of an `option`. The library would report its faults as those of the server.
+#[cfg(feature = "tls")]
+async fn read(option: &str, path: &std::path::Path) -> Result<Vec<u8>, String> {
+    /// The first byte of anything in DER.
+    const SEQUENCE: u8 = 0x30;
+    let file = format!("{option}={}", path.display());
+    let bytes = tokio::fs::read(path).await.map_err(|error| format!("cannot read {file}: {error}"))?;
+    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
+    if bytes.first() != Some(&SEQUENCE) && !String::from_utf8_lossy(bytes).contains("-----BEGIN ") {
+        return Err(format!("{file} is not in the format PEM"));
+    }
+    Ok(bytes.to_vec())
 }
 
 fn chosen_mode(options: UrlOptions<'_>) -> Result<Option<Mode>, Error> {

@@ -1,13 +1,11 @@
 //! A batch of transactions, as `hatk_commit_v1` takes it.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use ha_core::backend::Places;
 use ha_core::spi::{Collection, Guard, Key, Operation, Revision, Stamp, Txn};
 
 use crate::call::{Call, Data, bigint};
-use crate::page;
+use crate::page::Pages;
 
 /// The most transactions of a call. Each is a bit of a `bigint`.
 pub(crate) const PARTS_MAX: usize = 62;
@@ -26,29 +24,35 @@ enum Kind {
 }
 
 /// The arguments of a call, and what its answer refers to.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Batch<'a> {
     /// The transaction and the key of each step.
     steps: Vec<(usize, &'a Key)>,
-    rows: Vec<[i64; 10]>,
-    pages: Vec<page::Encoded>,
-    data: Data,
-    /// The range of each place in `data`.
-    places: BTreeMap<&'a Collection, [i64; 2]>,
+    rows: Vec<[i64; 9]>,
+    pub(crate) pages: Pages,
+    data: Data<'a>,
     granting: u64,
     putting: u64,
     deleting: u64,
 }
 
 impl<'a> Batch<'a> {
-    pub(crate) fn new(places: &Places, txns: impl IntoIterator<Item = &'a Txn>) -> Self {
-        let mut batch = Self::default();
+    pub(crate) fn new(places: &'a Places, txns: impl IntoIterator<Item = &'a Txn>) -> Self {
+        let mut batch = Self {
+            steps: Vec::new(),
+            rows: Vec::new(),
+            pages: Pages::default(),
+            data: Data::new(places),
+            granting: 0,
+            putting: 0,
+            deleting: 0,
+        };
         for (part, txn) in txns.into_iter().enumerate() {
             batch.granting |= u64::from(txn.is_granting()) << part;
             let steps = txn.guards().iter().map(of_guard).chain(txn.operations().iter().map(of_operation));
-            steps.for_each(|step| batch.add(places, part, &step));
+            steps.for_each(|step| batch.add(part, &step));
             for read in txn.reads() {
-                batch.pages.push(page::encode(places, &read.collection, &read.page, &mut batch.data));
+                batch.pages.add(&mut batch.data, &read.collection, &read.page);
             }
         }
         batch
@@ -57,7 +61,7 @@ impl<'a> Batch<'a> {
     /// Adds the arguments that follow the number of the call.
     pub(crate) fn complete(&self, call: Call) -> Call {
         let call = call.number(self.granting).number(self.putting).number(self.deleting);
-        call.rows(&self.rows).rows(&self.pages).bytes(&self.data.0)
+        self.pages.complete(call.rows(&self.rows), &self.data)
     }
 
     /// The keys of `part` among the `failed` steps, which count from 1.
@@ -69,22 +73,29 @@ impl<'a> Batch<'a> {
         keys
     }
 
-    fn add(&mut self, places: &Places, part: usize, step: &Step<'a>) {
+    fn add(&mut self, part: usize, step: &Step<'a>) {
         match step.kind {
             Kind::Create | Kind::CreateOwned | Kind::Update => self.putting |= 1 << part,
             Kind::Delete => self.deleting |= 1 << part,
             Kind::Absent | Kind::Present | Kind::Unchanged | Kind::Held => {}
         }
-        let collection = step.key.collection();
-        let place = self.places.entry(collection);
-        let place = *place.or_insert_with(|| self.data.add(&places.place(collection.segments())));
-        let name = self.data.add(step.key.name().as_str().as_bytes());
-        let value = self.data.add(step.value);
-        let revisions =
+        let [place_at, place_bytes, name_at, name_bytes] =
+            self.data.add_key(step.key.collection(), step.key.name());
+        let [_, value_bytes] = self.data.add(step.value);
+        let [created, modified] =
             step.stamp.map_or([0, 0], |it| [it.created(), it.modified()].map(|at| bigint(at.as_u64())));
-        let mut row = [0; 10];
-        row.copy_from_slice([[bigint(part), step.kind as i64], revisions, place, name, value].as_flattened());
-        self.rows.push(row);
+        let kind = step.kind as i64;
+        self.rows.push([
+            place_at,
+            place_bytes,
+            name_at,
+            name_bytes,
+            value_bytes,
+            kind,
+            bigint(part),
+            created,
+            modified,
+        ]);
         self.steps.push((part, step.key));
     }
 }

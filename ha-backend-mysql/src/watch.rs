@@ -15,8 +15,8 @@ use ha_core::spi::{Change, Revision, Txn, WatchStream, WatchTarget};
 use ha_core::{Error, log};
 use tokio::sync::Notify;
 
-use crate::call::{Data, Results};
-use crate::page::{self, StoredEntry};
+use crate::call::{Data, Results, Row};
+use crate::page::{self, Pages, StoredEntry};
 use crate::session::{SessionInner, State};
 
 const WATCH: &str = "watch";
@@ -200,9 +200,11 @@ impl Poller {
             self.watches.hurry.notify_one();
         }
         let session = &self.session;
-        let mut data = Data::default();
-        let pages: Vec<_> =
-            new.iter().map(|it| page::encode_whole(&session.places, &it.target, &mut data)).collect();
+        let mut data = Data::new(&session.places);
+        let mut pages = Pages::default();
+        for listed in &new {
+            pages.add_whole(&mut data, &listed.target);
+        }
         let since = if running.is_empty() { None } else { self.latest.map(|(revision, _)| revision) };
         let call = match since {
             Some(since) => {
@@ -211,13 +213,13 @@ impl Poller {
             }
             None => session.call(WATCH, "read").null().null(),
         };
-        let (state, mut results) = session.ask(call.rows(&pages).bytes(&data.0)).await?;
+        let (state, mut results) = session.ask(pages.complete(call, &data)).await?;
         let has_changes = match since {
             Some(since) => self.deliver_changes(&running, since, state, &mut results)?,
             None => false,
         };
-        for listed in &new {
-            self.deliver_snapshot(listed, state, &mut results)?;
+        for (listed, rows) in new.iter().zip(pages.rows(&mut results)?) {
+            self.deliver_snapshot(listed, state, rows)?;
         }
         self.latest = Some((state.revision, self.session.context.now()));
         Ok(has_changes || !new.is_empty())
@@ -276,9 +278,9 @@ impl Poller {
         Ok(has_changes)
     }
 
-    fn deliver_snapshot(&self, listed: &Listed, state: State, results: &mut Results) -> Result<(), Error> {
+    fn deliver_snapshot(&self, listed: &Listed, state: State, rows: Vec<Row>) -> Result<(), Error> {
         let (collection, _) = page::parts(&listed.target);
-        let entries = page::entries(collection, results.rows()?)?;
+        let entries = page::entries(collection, rows)?;
         let generation = state.lineage.generation();
         listed.watch.sender.update(|buffer| {
             if listed.watch.generation.is_some_and(|earlier| earlier < generation) {

@@ -3,22 +3,24 @@
 -- No procedure sends a row while it holds a lock, so a client that stops reading blocks no other.
 -- The errors 45001 to 45004 are listed in `error.rs`.
 
-create procedure hatk_now_v1(out now bigint) sql security invoker
-set now = timestampdiff(microsecond, '1970-01-01 00:00:00', utc_timestamp(6));
-
 -- What identifies this run of this server, and this incarnation of the tables. A promoted replica and
 -- another node of Galera differ in `server`, a restart in `started`, a restored dump in `installed`.
--- The last one costs a third of a call, so only calls that write read it.
+-- The last one is slow to read, so only calls that write read it.
 create procedure hatk_witness_v1(with_tables boolean, out server varbinary(1024), out started bigint,
     out installed bigint) sql security invoker
 begin
     set server = concat_ws(' ', @@server_id, @@hostname, @@port, @@datadir);
     set started = (uuid_short() >> 24) & 4294967295;
-    if with_tables then
-        set installed = (
-            select coalesce(max(unix_timestamp(create_time)), 0) from information_schema.tables
-            where table_schema = database() and table_name = 'hatk_entry');
-    end if;
+    if with_tables then call hatk_installed_v1(installed); end if;
+end;
+
+-- When the table of entries was created. Within a transaction, that holds until its end.
+create procedure hatk_installed_v1(out installed bigint) sql security invoker
+begin
+    -- This takes the lock that `drop table` waits for.
+    do (select 1 from hatk_entry limit 0);
+    select coalesce(max(unix_timestamp(create_time)), 0) into installed from information_schema.tables
+    where table_schema = database() and table_name = 'hatk_entry';
 end;
 
 -- Whether the store names this server. `started` counts up by one after 16 million uses of
@@ -50,14 +52,15 @@ begin
         signal sqlstate '45000' set mysql_errno = 45002, message_text = 'the server is read-only';
     end if;
     call hatk_witness_v1(true, own_server, own_start, own_tables);
-    call hatk_now_v1(now);
+    set now = $now;
     set transaction isolation level read committed;
     start transaction;
     -- This also locks the row.
-    insert into hatk_store values (1, 1, own_server, own_start, own_tables, now, true)
+    insert into hatk_store values (1, 1, own_server, own_start, own_tables, now, true, 0)
     on duplicate key update id = id;
     call hatk_is_own_v1(true, is_own, since, was_new);
     if not is_own then
+        update hatk_store set promotions = promotions + 1 where id = 1 and server <> own_server;
         update hatk_store set server = own_server, started = own_start, installed = own_tables,
             claimed = greatest(claimed + 1, now), is_first = false
         where id = 1;
@@ -97,13 +100,13 @@ create procedure hatk_maintain_v1(in_space varbinary(200), known_generation bigi
 begin
     declare now, held, ended bigint;
     declare exit handler for sqlexception begin rollback; resignal; end;
-    call hatk_now_v1(now);
+    set now = $now;
     set transaction isolation level read committed;
     start transaction;
     -- The namespace may have existed on another server, and never have reached this one.
     insert into hatk_space values (in_space, now, 0, since, if(was_new, 0, since + in_ttl), in_ttl, 0, now, now)
     on duplicate key update due = due;
-    call hatk_now_v1(now);
+    set now = $now;
     update hatk_space set
         generation = greatest(generation + 1, known_generation + 1, now div 1000),
         revision = greatest(revision + 1, known_revision + 1, now),
@@ -130,22 +133,27 @@ end;
 create procedure hatk_enter_v1(in_space varbinary(200), known_generation bigint, known_revision bigint,
     in_ttl bigint, with_tables boolean) sql security invoker
 begin
-    declare is_own, was_new boolean;
-    declare since, now bigint;
+    declare own_server varbinary(1024);
+    declare own_start, own_tables, since bigint;
+    declare is_ready, is_own, was_new boolean default false;
+    declare continue handler for not found begin end;
     -- An administrator's account could write even there.
     if @@read_only not in ('0', 'OFF') then
         signal sqlstate '45000' set mysql_errno = 45002, message_text = 'the server is read-only';
     end if;
-    call hatk_is_own_v1(with_tables, is_own, since, was_new);
-    if not is_own then
-        signal sqlstate '45000' set mysql_errno = 45003, message_text = 'the store names another server';
-    end if;
-    call hatk_now_v1(now);
-    if not exists (
-        select 1 from hatk_space where space = in_space and claimed >= since and due >= now
-        and generation >= known_generation and revision >= known_revision
-        and not (generation = 0 and known_revision between 1 and origin - 1)
-    ) then
+    -- The usual case takes one query.
+    call hatk_witness_v1(with_tables, own_server, own_start, own_tables);
+    select true into is_ready from hatk_store t, hatk_space n
+    where t.id = 1 and t.format = 1 and t.server = own_server and t.started = own_start
+    and t.installed = coalesce(own_tables, t.installed)
+    and n.space = in_space and n.claimed >= t.claimed and n.due >= $now
+    and n.generation >= known_generation and n.revision >= known_revision
+    and not (n.generation = 0 and known_revision between 1 and n.origin - 1);
+    if not is_ready then
+        call hatk_is_own_v1(with_tables, is_own, since, was_new);
+        if not is_own then
+            signal sqlstate '45000' set mysql_errno = 45003, message_text = 'the store names another server';
+        end if;
         call hatk_maintain_v1(in_space, known_generation, known_revision, in_ttl, since, was_new);
     end if;
 end;
@@ -154,9 +162,7 @@ end;
 create procedure hatk_state_v1(in_space varbinary(200), in_session bigint, out out_generation bigint,
     out out_revision bigint, out out_hold bigint, out out_epoch bigint) sql security invoker
 begin
-    declare now bigint;
-    call hatk_now_v1(now);
-    select n.generation, n.revision, greatest(n.hold_until - now, 0), if(in_session = 0, 0, s.epoch)
+    select n.generation, n.revision, greatest(n.hold_until - $now, 0), if(in_session = 0, 0, s.epoch)
     into out_generation, out_revision, out_hold, out_epoch
     from hatk_space n left join hatk_session s on s.space = n.space and s.id = in_session
     where n.space = in_space;

@@ -9,16 +9,18 @@ begin
     call hatk_answer_v1(in_space, in_session);
 end;
 
--- Sends the state, and a result for each page. `page.rs` lists their kinds.
+-- Sends the state, one result with those `wanted` entries that exist, and a result for each of the
+-- `pages`. `page.rs` describes both arguments.
 --
--- With `since`, two results come before the pages: the revision up to which the log is pruned, and the
+-- With `since`, two results come behind the state: the revision up to which the log is pruned, and the
 -- entries that have changed since, if `watched` has the checksum of their place or their key. A deleted
 -- entry has only a place, a name and `created`.
 create procedure hatk_pages_v1(in_space varbinary(200), in_session bigint, newest bigint, since bigint,
-    watched longtext, pages longtext, data longblob) sql security invoker
+    watched longtext charset latin1, wanted longtext charset latin1, pages longblob, data longblob)
+sql security invoker
 begin
-    declare page text;
-    declare i, kind, most int default 0;
+    declare at int default 1;
+    declare kind, most int;
     declare of_place varbinary(1005);
     declare of_name varbinary(200);
     declare up_to bigint;
@@ -34,20 +36,21 @@ begin
             group by place, name
         ) c left join hatk_entry e on e.place = c.place and e.name = c.name;
     end if;
-    while i < json_length(pages) do
-        set page = json_extract(pages, concat('$[', i, ']'));
-        set i = i + 1, kind = json_extract(page, '$[0]'), most = json_extract(page, '$[1]'),
-            up_to = json_extract(page, '$[2]'),
-            of_place = substring(data, json_extract(page, '$[3]'), json_extract(page, '$[4]')),
-            of_name = substring(data, json_extract(page, '$[5]'), json_extract(page, '$[6]'));
+    if wanted <> '[]' then
+        select e.name, e.created, e.modified, e.owner, e.value, s.step
+        from $wanted straight_join hatk_entry e on e.place = $place and e.name = $name;
+    end if;
+    while at < length(pages) do
+        set kind = substring(pages, at, 1), most = substring(pages, at + 1, 10),
+            up_to = substring(pages, at + 11, 19),
+            of_place = substring(pages, at + 37, substring(pages, at + 30, 4)),
+            of_name = substring(pages, at + 37 + length(of_place), substring(pages, at + 34, 3)),
+            at = at + 37 + length(of_place) + length(of_name);
         case kind
         when 0 then
             select name, created, modified, owner, value from hatk_entry force index (primary)
             where place = of_place and name > of_name order by name limit most;
         when 1 then
-            select name, created, modified, owner, value from hatk_entry
-            where place = of_place and name = of_name;
-        when 2 then
             select name, created, modified, owner, value from hatk_entry force index (by_age)
             where place = of_place order by created, name limit most;
         else
@@ -60,11 +63,11 @@ begin
 end;
 
 create procedure hatk_read_v1(in_space varbinary(200), in_session bigint, known_generation bigint,
-    known_revision bigint, in_ttl bigint, since bigint, watched longtext, pages longtext, data longblob)
-sql security invoker
+    known_revision bigint, in_ttl bigint, since bigint, watched longtext charset latin1,
+    wanted longtext charset latin1, pages longblob, data longblob) sql security invoker
 begin
     call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
-    call hatk_pages_v1(in_space, in_session, 9223372036854775807, since, watched, pages, data);
+    call hatk_pages_v1(in_space, in_session, 9223372036854775807, since, watched, wanted, pages, data);
 end;
 
 -- Sends the state, and the segments that follow `prefix` in the places from `start` on. Each ends with FF.
@@ -108,7 +111,7 @@ begin
     declare now bigint;
     call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
     call hatk_answer_v1(in_space, in_session);
-    call hatk_now_v1(now);
+    set now = $now;
     select claimed, now from hatk_space where space = in_space;
 end;
 
@@ -119,5 +122,6 @@ begin
     declare is_own, was_new boolean;
     declare since bigint;
     call hatk_is_own_v1(true, is_own, since, was_new);
-    select @@read_only not in ('0', 'OFF'), is_own, since;
+    select @@read_only not in ('0', 'OFF'), is_own, since,
+        (select coalesce(max(promotions), 0) from hatk_store);
 end;

@@ -8,7 +8,7 @@ begin
     declare exit handler for sqlexception begin rollback; resignal; end;
     call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, true);
     if in_session <> 0 then
-        call hatk_now_v1(now);
+        set now = $now;
         set transaction isolation level read committed;
         start transaction;
         update hatk_space set longest_ttl = greatest(longest_ttl, in_ttl), due = least(due, now + own_ttl)
@@ -26,7 +26,7 @@ begin
     declare now bigint;
     declare exit handler for sqlexception begin rollback; resignal; end;
     call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, true);
-    call hatk_now_v1(now);
+    set now = $now;
     set transaction isolation level read committed;
     start transaction;
     update hatk_session set deadline = greatest(deadline, now + ttl) where space = in_space and id = in_session;

@@ -10,7 +10,9 @@ create table if not exists hatk_store (
     installed bigint not null,
     -- When that server took the store over. The first server of a new store starts no hold.
     claimed bigint not null,
-    is_first boolean not null
+    is_first boolean not null,
+    -- How often another server has taken over. A former primary that returns has a lower count.
+    promotions bigint not null
 ) engine = InnoDB row_format = dynamic;
 
 -- The head row of a namespace. Its lock orders the commits.

@@ -53,8 +53,11 @@ fn a_user_without_the_right_to_install_works_with_the_printed_grants() {
             "hactl mysql-schema",
         )
         .await;
-        // The script can be repeated.
-        server.sql(&(config(&url).schema_sql().repeat(2) + &config(&url).grants_sql("plain", "%")));
+        server.sql(&config(&url).schema_sql());
+        assert_refused(&url, ErrorKind::Denied, "--account").await;
+        server.sql(&config(&url).grants_sql("plain", "%"));
+        // Repeating the script revokes nothing.
+        server.sql(&config(&url).schema_sql());
         let session = open(&format!("{url}?migrate=no")).await.unwrap();
         write(&*session, take("lock")).await;
         session.close().await.unwrap();
@@ -106,6 +109,8 @@ fn tls_proves_as_much_as_the_url_asks_for() {
         }
         assert_refused(&url(&own), ErrorKind::Denied, "not valid for name").await;
         assert_refused(&url(&format!("{other}&ssl_mode=verify_ca")), ErrorKind::Denied, "certificate").await;
+        assert_refused(&url("ssl_ca=/absent.pem"), ErrorKind::Denied, "cannot read ssl_ca=/absent.pem").await;
+        assert_refused(&url("ssl_ca=/dev/null"), ErrorKind::Denied, "PEM").await;
         assert_eq!(open(&url("ssl_disabled=true")).await.unwrap_err().kind(), ErrorKind::Denied);
     });
 }

@@ -1,13 +1,19 @@
 //! Each way in which the data of a store can go back begins a generation, and holds grants back.
 
+use std::sync::Arc;
+
+use ha_backend_mysql::MysqlBackend;
 use ha_conformance::servers::mysql::{Flavor, Mysql};
 use ha_conformance::servers::testbed::run;
 use ha_conformance::servers::{Test, need};
 use ha_core::ErrorKind;
+use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Revision, Session};
+use mysql_async::prelude::Queryable;
 
 use crate::site::{
-    TTL, names, node, open, open_in, put, soon, start, stop_replication, take, until, url_of, write,
+    TTL, connection, names, node, open, open_in, put, soon, start, stop_replication, take, until,
+    until_a_lock_is_awaited, url_of, write,
 };
 use crate::support::config;
 
@@ -15,8 +21,10 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("rollbacks":
     a_crash_holds_grants_back_also_in_a_new_namespace,
     a_new_process_notices_a_dump_that_was_restored_in_place,
     a_store_without_its_witness_grants_a_lost_lock_again,
+    a_commit_that_waits_for_its_turn_never_sees_the_empty_table_of_a_restore,
     a_running_process_notices_a_database_that_came_back_empty,
     a_session_leaves_a_read_only_primary_for_a_promoted_replica_that_lags,
+    a_former_primary_that_returns_writable_is_passed_over_and_reported,
     processes_that_list_the_nodes_of_galera_in_any_order_use_one,
     processes_that_know_different_nodes_of_galera_never_both_hold_a_lock,
 );
@@ -56,14 +64,40 @@ fn a_new_process_notices_a_dump_that_was_restored_in_place() {
 /// The broken variant, which shows that the witness is what the test above relies on.
 fn a_store_without_its_witness_grants_a_lost_lock_again() {
     let server = start(&[]);
-    let blind = "drop procedure hatk_witness_v1;
-        create procedure hatk_witness_v1(with_tables boolean, out server varbinary(1024), out started bigint,
-            out installed bigint) set server = 'any', started = 0, installed = 0";
+    let blind = "drop procedure hatk_installed_v1;
+        create procedure hatk_installed_v1(out installed bigint) set installed = 0";
     server.sql(&(config(&server.url()).schema_sql() + blind));
     run(async {
         let session = open(&server.url()).await.unwrap();
         lose_a_lock_by_a_restore(&server, &*session).await;
         write(&*open(&server.url()).await.unwrap(), take("lock")).await;
+    });
+}
+
+fn a_commit_that_waits_for_its_turn_never_sees_the_empty_table_of_a_restore() {
+    let server = start(&[]);
+    run(async {
+        let session = open(&format!("{}?timeout=1m", server.url())).await.unwrap();
+        write(&*session, take("lock")).await;
+        until(&server, "unix_timestamp() > claimed div 1000000 + 1 from app.hatk_store").await;
+        let mut earlier = connection(&server).await;
+        let mut restorer = connection(&server).await;
+        earlier.query_drop("start transaction; select * from hatk_space for update").await.unwrap();
+        let restore = async {
+            until_a_lock_is_awaited(&server).await;
+            let replace = "create table empty_entry like hatk_entry;
+                           rename table hatk_entry to old_entry, empty_entry to hatk_entry";
+            let replacing = tokio::spawn(async move { restorer.query_drop(replace).await });
+            let has_begun =
+                "count(*) > 0 from information_schema.processlist where state like '%metadata lock%'";
+            tokio::select! {
+                replaced = replacing => replaced.unwrap().unwrap(),
+                () = until(&server, has_begun) => {}
+            }
+            earlier.query_drop("commit").await.unwrap();
+        };
+        let (outcome, ()) = tokio::join!(session.commit(take("lock")), restore);
+        assert!(!outcome.unwrap().is_committed(), "the lock has a second holder");
     });
 }
 
@@ -112,6 +146,33 @@ fn a_session_leaves_a_read_only_primary_for_a_promoted_replica_that_lags() {
         assert_eq!(names(&*session).await, ["kept"]);
         assert_held_back(&*session, lost).await;
         assert_eq!(primary.sql("select count(*) from app.hatk_entry where name = 'after'"), "0");
+    });
+}
+
+fn a_former_primary_that_returns_writable_is_passed_over_and_reported() {
+    let [former, promoted] = need(Mysql::with_replica(Flavor::under_test()));
+    let both = url_of([&former, &promoted]);
+    run(async {
+        write(&*open(&both).await.unwrap(), put("early")).await;
+        until(&promoted, "count(*) from information_schema.routines where routine_name = 'hatk_probe_v1'")
+            .await;
+        until(&promoted, "count(*) from app.hatk_entry").await;
+        until(&former, "unix_timestamp() > claimed div 1000000 + 1 from app.hatk_store").await;
+        stop_replication(&promoted);
+        former.kill();
+        promoted.sql("set global read_only = 0");
+        write(&*open(&both).await.unwrap(), put("late")).await;
+
+        former.restart();
+        // A process that knows only this server makes it take over, later than its successor did.
+        assert_eq!(names(&*open(&former.url()).await.unwrap()).await, ["early"]);
+        assert_eq!(names(&*open(&both).await.unwrap()).await, ["early", "late"]);
+        let runtime = Arc::new(TokioRuntime::current().unwrap());
+        let found = MysqlBackend::new(config(&both)).examine(runtime).await.unwrap();
+        assert!(
+            found.warnings.join("\n").contains(&format!("of all but {}", promoted.address())),
+            "{found:?}"
+        );
     });
 }
 

@@ -6,7 +6,10 @@ use ha_core::ErrorKind;
 use ha_core::spi::{Page, Txn, WatchEvent, WatchTarget};
 use mysql_async::prelude::Queryable;
 
-use crate::site::{TESTBED, TTL, key, names, node, open, put, soon, start, things, until, write};
+use crate::site::{
+    TESTBED, TTL, connection, key, names, node, open, put, soon, start, things, until,
+    until_a_lock_is_awaited, write,
+};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("running":
     no_two_holders_overlap_while_some_are_killed_and_frozen,
@@ -93,7 +96,7 @@ fn a_commit_that_loses_a_deadlock_is_applied_once() {
     run(async {
         let session = open(&format!("{}?timeout=1m", server.url())).await.unwrap();
         let stamp = write(&*session, put("entry")).await;
-        let mut other = mysql_async::Conn::from_url(server.url() + "?prefer_socket=false").await.unwrap();
+        let mut other = connection(&server).await;
         // The server rolls back the transaction that has written less.
         let rows = vec!["(0)"; 100].join(",");
         let heavy = format!(
@@ -102,10 +105,7 @@ fn a_commit_that_loses_a_deadlock_is_applied_once() {
         );
         other.query_drop(heavy).await.unwrap();
         let deadlock = async {
-            // The server updates `innodb_trx` only for a reader that pauses longer.
-            while !server.sql("show engine innodb status").contains("LOCK WAIT") {
-                tokio::time::sleep(TTL / 100).await;
-            }
+            until_a_lock_is_awaited(&server).await;
             other.query_drop("select * from hatk_space for update; commit").await.unwrap();
         };
         let update = write(&*session, Txn::new().update(stamp.clone(), "new"));

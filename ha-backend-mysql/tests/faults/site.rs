@@ -89,3 +89,18 @@ pub(crate) async fn until(server: &Mysql, condition: &str) {
 pub(crate) fn stop_replication(replica: &Mysql) {
     replica.sql(if Flavor::under_test() == Flavor::Mariadb { "stop slave" } else { "stop replica" });
 }
+
+/// A connection of another program, which can hold locks.
+pub(crate) async fn connection(server: &Mysql) -> mysql_async::Conn {
+    mysql_async::Conn::from_url(server.url() + "?prefer_socket=false").await.unwrap()
+}
+
+pub(crate) async fn until_a_lock_is_awaited(server: &Mysql) {
+    let asking = async {
+        // The server updates `innodb_trx` only for a reader that pauses longer.
+        while !server.sql("show engine innodb status").contains("LOCK WAIT") {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    soon("a wait for a lock", asking).await;
+}

@@ -113,7 +113,7 @@ impl Deployment for Database {
              delete from hatk_receipt where session in (select id from sessions where space = $space);
              delete from hatk_session where space = $space;
              insert into hatk_session select * from sessions where space = $space;
-             call hatk_now_v1(@now);
+             set @now = timestampdiff(microsecond, '1970-01-01', utc_timestamp(6));
              update hatk_space set generation = generation + 1, revision = greatest(revision + 1, @now),
                  pruned = revision, hold_until = @now + {}, due = 0
              where space = $space",

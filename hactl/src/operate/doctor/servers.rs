@@ -67,9 +67,16 @@ async fn single_point_of_failure(operator: &Operator) -> Option<Result<Option<St
     #[cfg(feature = "mysql")]
     if let Ok(config) = ha_backend_mysql::MysqlConfig::from_url(&url) {
         let found = ha_backend_mysql::MysqlBackend::new(config).examine(runtime).await;
-        let reason = "another server helps only if it is writable, and the URL leads to it";
-        let has_choice = url.addresses().count() > 1;
-        return Some(found.map(|found| (!(found.is_galera && has_choice)).then(|| reason.to_owned())));
+        let reason = found.map(|found| match (found.is_galera, found.writable.len()) {
+            (true, 3..) => None,
+            (true, count) => {
+                Some(format!("Galera needs three nodes, and the URL leads to {count} that answer"))
+            }
+            (false, _) => Some(
+                "a replica helps only if a failover manager promotes it, and the URL leads to it".to_owned(),
+            ),
+        });
+        return Some(reason);
     }
     // A build without those backends uses neither.
     _ = (url, runtime);
