@@ -17,7 +17,13 @@ from pathlib import Path
 
 import hatk
 
-PROGRAMS = {"redis": "redis-server", "etcd": "etcd", "zk": "zookeeper", "postgres": "postgres-15"}
+PROGRAMS = {
+    "redis": "redis-server",
+    "etcd": "etcd",
+    "zk": "zookeeper",
+    "postgres": "postgres-15",
+    "mysql": "mariadbd",
+}
 # The user and the group of PostgreSQL if the tests run as root.
 UNPRIVILEGED = 65_534
 
@@ -60,6 +66,9 @@ def start(store: str, folder: Path, *arguments: str, port: int = 0) -> Iterator[
             # Only SIGQUIT also ends its children, and frees its shared memory.
             home, end = Path(stack.enter_context(tempfile.TemporaryDirectory())), signal.SIGQUIT
             url, command = _postgres(Path(program), port, home)
+        elif store == "mysql":
+            url, command = _mariadb(Path(program), port, folder)
+            end = signal.SIGKILL
         else:
             url, options = {"redis": _redis, "etcd": _etcd, "zk": _zookeeper}[store](port, folder)
             command, end = [program, *options], signal.SIGKILL
@@ -159,3 +168,15 @@ def _postgres(wrapper: Path, port: int, home: Path) -> tuple[str, list[str]]:
     subprocess.run(["setpriv", *initdb], check=True, stdout=subprocess.DEVNULL)
     options = ["-D", "data", "-h", "127.0.0.1", "-p", str(port), "-k", "", "--jit=off"]
     return f"postgres://app@127.0.0.1:{port}/postgres", [*run, f"{programs}/postgres", *options]
+
+
+def _mariadb(wrapper: Path, port: int, folder: Path) -> tuple[str, list[str]]:
+    """Returns the URL and the command. The server checks no privileges, so it needs no accounts."""
+    (folder / "data").mkdir()
+    command = [str(wrapper), "--no-defaults", f"--datadir={folder}/data", "--user=root"]
+    command += ["--innodb-log-file-size=16M", "--innodb-flush-log-at-trx-commit=0"]
+    tables = wrapper.parent / "../packages/mariadbd/usr/share/mysql/mysql_system_tables.sql"
+    script = b"create database app;\ncreate database mysql;\nuse mysql;\n" + tables.read_bytes()
+    subprocess.run([*command, "--bootstrap"], input=script, check=True, capture_output=True)
+    command += ["--bind-address=127.0.0.1", f"--port={port}", "--socket=", "--max-connections=1000"]
+    return f"mysql://app@127.0.0.1:{port}/app", [*command, "--skip-grant-tables"]

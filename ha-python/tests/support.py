@@ -20,7 +20,7 @@ from timeouts import TimedOut, record
 
 PACKAGE = Path(__file__).parent.parent
 IS_FULL = os.environ.get("HA_TEST_ALL") == "1"
-STORES = ["local", "redis", "etcd", "zk", "postgres"] if IS_FULL else ["local", "redis"]
+STORES = ["local", "redis", "etcd", "zk", "postgres", "mysql"] if IS_FULL else ["local", "redis"]
 # The build for other systems than Linux has no file store.
 IS_PORTABLE = sys.platform != "linux" or os.environ.get("HA_TEST_PORTABLE") == "1"
 if IS_PORTABLE:

@@ -27,7 +27,7 @@ def test_a_file_is_refused_with_what_to_use_instead(tmp_path):
 
 
 @only_portable
-@pytest.mark.parametrize("store", ["redis", "etcd", "zk", "postgres"])
+@pytest.mark.parametrize("store", ["redis", "etcd", "zk", "postgres", "mysql"])
 def test_a_lock_is_handed_over_on_each_server(server_of, store):
     with contextlib.closing(Cluster(server_of(store))) as cluster:
         one, other = cluster.open(), cluster.open()

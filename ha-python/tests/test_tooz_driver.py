@@ -341,6 +341,8 @@ def test_a_refused_login_is_not_the_error_that_services_retry(server_of):
         ("ha+redis://127.0.0.1", False),
         ("ha+postgres://127.0.0.1/app", False),
         ("ha+postgresql://127.0.0.1/app?failover=Sync", True),
+        ("ha+mysql+pymysql://app@127.0.0.1/app?charset=utf8", False),
+        ("ha+mariadb://app@127.0.0.1/app?failover=none", True),
     ],
 )
 def test_only_a_store_that_forgets_no_write_is_called_linearizable(url, is_linearizable):

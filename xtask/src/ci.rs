@@ -199,7 +199,7 @@ mod tests {
     #[test]
     fn the_name_of_a_group_chooses_its_stages_of_the_tier() {
         assert_eq!(chosen(&["hactl"]).0, ["hactl-scenarios"]);
-        assert_eq!(chosen(&["--full", "hactl"]).0, ["hactl-scenarios", "hactl-stores"]);
+        assert_eq!(chosen(&["--full", "hactl"]).0, ["hactl-scenarios", "hactl-stores", "hactl-mysql"]);
         assert!(chosen(&["--full", "--skip", "zk"]).0.iter().all(|name| !name.starts_with("zk")));
     }
 

@@ -71,8 +71,14 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
 
 /// Returns the command of the benchmark. Its arguments are stores.
 pub(crate) fn benchmark(workspace: &Workspace, stores: &[&str]) -> Result<Command, Failure> {
-    let servers =
-        [("etcd", "etcd"), ("postgres", "postgres-15"), ("redis", "redis-server"), ("zk", "zookeeper")];
+    let servers = [
+        ("etcd", "etcd"),
+        ("mysql", "mariadb"),
+        ("mysql", "mariadbd"),
+        ("postgres", "postgres-15"),
+        ("redis", "redis-server"),
+        ("zk", "zookeeper"),
+    ];
     let needed = servers.into_iter().filter(|(store, _)| stores.contains(store));
     setup::fetch(workspace, &needed.map(|(_, server)| server).collect::<Vec<_>>())?;
     let mut node = node(workspace)?;

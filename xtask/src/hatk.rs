@@ -21,13 +21,13 @@ const OLD_TOOZ: [&str; 2] = ["tooz==6.3.0", "oslo.utils==8.2.0"];
 /// The additional Python versions to test on, each with its requirements. The first is the minimum
 /// set by `requires-python` and by the PyO3 feature.
 const PYTHONS: [(&str, &str); 2] = [("3.9", "requirements-oldest.txt"), ("3.13", "requirements.txt")];
-const SERVERS: [&str; 2] = ["redis-server", "postgres-15"];
+const SERVERS: [&str; 3] = ["redis-server", "postgres-15", "mariadbd"];
 const FURTHER_SERVERS: [&str; 2] = ["etcd", "zookeeper"];
 /// Pytest filters that split the tests into two halves of similar duration.
 const HALVES: [&str; 2] = ["tooz", "not tooz"];
 
-/// Runs the tests on a file and on Redis, and a few on PostgreSQL. The full tier runs all of them
-/// on all stores, with the full iteration counts.
+/// Runs the tests on a file and on Redis, and a few on PostgreSQL and MariaDB. The full tier runs all of
+/// them on all stores, with the full iteration counts.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &SERVERS)?;
     if tier == Tier::Full {
@@ -67,7 +67,7 @@ pub(crate) fn pythons_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
 
 /// Builds the code that macOS uses instead of the Linux code, and runs the tests on it.
 pub(crate) fn portable_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
-    setup::fetch(workspace, &[SERVERS, FURTHER_SERVERS].concat())?;
+    setup::fetch(workspace, &[SERVERS.as_slice(), &FURTHER_SERVERS].concat())?;
     let environment = test_environment(workspace)?;
     // Different flags would make cargo rebuild the shared target directory.
     let target = workspace.target().join("portable");

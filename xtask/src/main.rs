@@ -92,6 +92,8 @@ cargo xtask <command>
                       Stores: etcd, zk, redis. Parts: lock, many, contended, items, counts, stop, kill, rollout
   bench peers python  only the workers of hatk, beside Dramatiq, Celery and arq
   bench move [store]  moves a million items from a file to `postgres` and to `redis`
+  bench mysql [part ..]
+                      compares MariaDB with PostgreSQL. Parts: locks, items, hand_over, idle
   bench round-trips   counts the sequential round trips of short hactl commands
   bench python outages
                       the comparison of outages in docs/guides/migrating.md
@@ -122,6 +124,7 @@ cargo xtask <command>
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
   soak kubernetes     lets twenty writers exhaust the write budget on an API server for ten minutes
   soak local          kills, stops and continues processes on one file for ten minutes, and judges what they did
+  soak mysql          runs items, locks and short sessions for an hour, and checks that the tables stop growing
   soak matrix [part ..]
                       runs the whole suite on every setup and transport, and on their combinations
   soak trackers [etcd-3.5 | zk | redis | postgres ..]

@@ -21,7 +21,7 @@ pub(crate) fn soak(workspace: &Workspace, name: &str, words: &[&str]) -> Result<
         }
         (_, []) => return skip(name),
     };
-    setup::fetch(workspace, &["etcd", "haproxy", "nginx", "pg_dump-15", "postgres-15", "rsync"])?;
+    setup::fetch(workspace, &["etcd", "haproxy", "mariadbd", "nginx", "pg_dump-15", "postgres-15", "rsync"])?;
     broker::unpack(workspace)?;
     if name == "cloudify" {
         let root = setup::unpack(workspace, "syncthing", &[], &["syncthing"], &[])?;

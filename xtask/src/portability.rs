@@ -21,7 +21,7 @@ const RUST_FOR_TARGETS: &str = "1.96.0";
 /// The packages that must build beyond Linux. `ha-toolkit` pulls in the core and the backends.
 const PORTABLE: [&str; 2] = [
     "--package=ha-toolkit --package=ha-console",
-    "--features=cron,etcd,local,metrics,postgres,redis,tower,zk,zookeeper-client",
+    "--features=cron,etcd,local,metrics,mysql,postgres,redis,tower,zk,zookeeper-client",
 ];
 
 /// Type-checks the published crates and `hactl`, with each feature that needs no extra tool. The full

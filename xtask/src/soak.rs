@@ -67,6 +67,7 @@ pub(crate) fn by_name(workspace: &Workspace, name: &str) -> Result<(), Failure> 
         "hactl" => ("hactl_scenarios", &[("HA_SOAK", "1")], &[]),
         "kubernetes" => ("kubernetes_faults", &[("HA_SOAK_SECONDS", "600")], &["twenty_writers"]),
         "local" => ("local_faults", &[("HA_SOAK_SECONDS", "600")], &["soak::"]),
+        "mysql" => ("mysql_faults", &[("HA_SOAK_SECONDS", "3600")], &["soak::"]),
         "postgres" => ("postgres_faults", &[("HA_SOAK_SECONDS", "600")], &["soak::"]),
         _ => return Err(Failure::new(format!("unknown soak `{name}`; `cargo xtask help` lists them"))),
     };

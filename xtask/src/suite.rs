@@ -146,6 +146,7 @@ pub(crate) const SUITES: &[Suite] = &[
             scenarios_on("postgres"),
         ]],
     ),
+    suite("hactl-mysql", &[&[scenarios_on("mysql")]]),
     suite(
         "local",
         &[&[
@@ -261,7 +262,11 @@ pub(crate) const SUITES: &[Suite] = &[
     suite("postgres-failover", &[&[all("ha_postgres"), short("postgres_failover")]]),
     suite(
         "mysql-single",
-        &[&[sampled("mysql_conformance"), Run { tools: &["galera"], ..sampled("mysql_faults") }]],
+        &[&[
+            sampled("mysql_conformance"),
+            Run { tools: &["galera"], ..sampled("mysql_faults") },
+            only_in_full("mysql_platform"),
+        ]],
     ),
     suite(
         "mysql-oracle",

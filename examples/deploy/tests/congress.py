@@ -4,6 +4,7 @@ Another rule acts on each machine that lacks an approval. All have one, but appr
 """
 
 import json
+import os
 import shlex
 import shutil
 import time
@@ -44,6 +45,13 @@ def alarms_with_action() -> Counter[str]:
     return Counter(note.subject for note in lab.notes("action") if not note.subject.startswith("machine-"))
 
 
+def postgres(logs: Path) -> lab.Server:
+    programs, data = lab.postgres_programs(), SCRATCH / "database"
+    lab.run(f"install -d -o 65534 {data}; {NOBODY} {programs}/initdb -E UTF8 -U congress {data}")
+    lab.run(f"echo host all all {SERVERS}/24 trust >>{data}/pg_hba.conf")
+    return lab.Server("postgres", f"exec {NOBODY} {programs}/postgres -D {data} -h {SERVERS} -k {data}", 5432, logs)
+
+
 class Platform(lab.Platform):
     NAME, SINGLETON, WORKER, TASKS, LIMIT = "congress", "--datasources", "congress-ha", 3, 120
 
@@ -51,11 +59,8 @@ class Platform(lab.Platform):
         super().__init__()
         self.installation, self.brokers, self.alarms = installation, brokers, []
         self.broker = lab.Broker(logs, "congress", brokers)
-        programs, data = lab.postgres_programs(), SCRATCH / "database"
-        lab.run(f"install -d -o 65534 {data}; {NOBODY} {programs}/initdb -E UTF8 -U congress {data}")
-        lab.run(f"echo host all all {SERVERS}/24 trust >>{data}/pg_hba.conf")
-        command = f"exec {NOBODY} {programs}/postgres -D {data} -h {SERVERS} -k {data}"
-        self.database = lab.Server("postgres", command, 5432, logs)
+        self.is_database_the_store = os.environ.get("HA_TEST_STORE") == "mysql"
+        self.database = lab.mariadb(logs, "congress") if self.is_database_the_store else postgres(logs)
         self.hosts = [Host(number, logs) for number in (1, 2)]
         self.add_work()
         for host in self.hosts:
@@ -83,12 +88,17 @@ class Platform(lab.Platform):
         for name in "congress-ha", "congress-probe":
             program = shipped(f"congress/{name}.py").replace("/usr/bin/env python3", f"{self.installation}/bin/python")
             host.write(f"/usr/local/bin/{name}", program, "755")
-        settings = shipped("congress/congress.conf").replace("mysql+pymysql", "postgresql")
+        settings = shipped("congress/congress.conf")
+        tasks = shipped("congress/congress.toml").replace("192.0.2.1:", f"{host.address}:")
+        [connection] = [line.split(" = ")[1] for line in settings.splitlines() if line.startswith("connection = ")]
+        if self.is_database_the_store:
+            tasks = tasks.replace(f"etcd://{SERVERS}", connection)
+        else:
+            settings = settings.replace(connection, f"postgresql://congress:PASSWORD@{SERVERS}/postgres")
         nodes = ",".join(f"congress:PASSWORD@{it}:5672" for it in self.brokers)
         settings = settings.replace(f"congress:PASSWORD@{SERVERS}:5672", nodes)
-        settings = settings.replace("/congress?charset=utf8", "/postgres")
         host.write("/etc/congress/congress.conf", settings.replace("[DEFAULT]", "[DEFAULT]\nauth_strategy = noauth"))
-        host.write("/etc/hactl/congress.toml", shipped("congress/congress.toml").replace("192.0.2.1:", f"{host.address}:"))
+        host.write("/etc/hactl/congress.toml", tasks)
         host.write("/etc/hactl/congress.cfg.j2", shipped("congress/congress.cfg.j2"))
         host.write("/opt/driver/congress_driver.py", shipped("tests/congress_driver.py"))
         host.write("/opt/driver/soak-1.dist-info/METADATA", "Name: soak\nVersion: 1\n")

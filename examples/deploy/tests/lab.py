@@ -111,7 +111,8 @@ class Server:
         self.process.wait()
 
     def stop(self) -> None:
-        self.process.send_signal(signal.SIGINT)
+        # MariaDB ignores SIGINT, and after SIGTERM PostgreSQL waits for its clients.
+        self.process.send_signal(signal.SIGTERM if self.name == "mariadb" else signal.SIGINT)
         self.process.wait()
 
 
@@ -119,6 +120,17 @@ def etcd(logs: Path) -> Server:
     url = f"http://{SERVERS}:2379"
     flags = f"--data-dir {SCRATCH}/etcd --listen-client-urls {url} --advertise-client-urls {url}"
     return Server("etcd", f"exec etcd {flags}", 2379, logs)
+
+
+def mariadb(logs: Path, database: str) -> Server:
+    """It checks no privileges, so it needs no accounts."""
+    tables = Path(os.environ["HA_TEST_TOOLS"]).parent / "packages/mariadbd/usr/share/mysql/mysql_system_tables.sql"
+    script = f"create database {database} charset utf8;\ncreate database mysql;\nuse mysql;"
+    command = f"mariadbd --no-defaults --datadir={SCRATCH}/mariadb --user=root"
+    run(f"mkdir {SCRATCH}/mariadb; echo '{script}' | cat - {tables} | {command} --bootstrap")
+    server = Server("mariadb", f"exec {command} --socket= --bind-address={SERVERS} --skip-grant-tables", 3306, logs)
+    server.wait()
+    return server
 
 
 def postgres_programs() -> Path:
@@ -298,6 +310,7 @@ class Platform:
     hosts: list[Host]
     broker: Broker
     database: Server | None = None
+    is_database_the_store = False
 
     def __init__(self) -> None:
         self.losses: list[Loss] = []

@@ -28,6 +28,9 @@ class Soak:
     def __init__(self, name: str, installation: Path, logs: Path) -> None:
         self.store = lab.etcd(logs)
         self.platform: lab.Platform = importlib.import_module(name).Platform(installation, logs, lab.CLUSTER)
+        if self.platform.database and self.platform.is_database_the_store:
+            self.store.kill()
+            self.store = self.platform.database
         self.hosts: list[Host] = self.platform.hosts
         self.logs = logs
         self.thaws: list[float] = []

@@ -1,5 +1,5 @@
 //! Runs the chaos rig on real servers, and kills those in turn while it runs. The tests for etcd,
-//! ZooKeeper and Redis share this code.
+//! ZooKeeper, Redis and MySQL share this code.
 #![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 #[path = "../verdict/mod.rs"]

@@ -1,6 +1,6 @@
 // Benchmarks the page with 200 nodes, 10,000 locks and 10,000 partitions.
 //
-// The arguments are stores: memory (the default), local, etcd, postgres, redis, zk. The output is
+// The arguments are stores: memory (the default), local, etcd, mysql, postgres, redis, zk. The output is
 // read by `cargo xtask bench`. Each change is timed from before it is requested from the scene.
 
 /** @import { Browser, Page } from "playwright-core" */

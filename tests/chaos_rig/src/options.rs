@@ -35,7 +35,8 @@ Usage: platform [OPTIONS]
   --url URL         the store: local:///folder/ha.db, etcd://127.0.0.1:2379 (build with --features etcd),
                     redis://127.0.0.1:6379, redis+sentinel://127.0.0.1:26379/main
                     (build with --features redis), postgres://user@127.0.0.1/database, which then has
-                    the records too (build with --features postgres), or
+                    the records too (build with --features postgres),
+                    mysql://user@127.0.0.1/database (build with --features mysql), or
                     zk://127.0.0.1:2181/platform (build with --features zk); default: a temporary file
   --ttl SECONDS     how long the others wait for a dead node: 0.5 to 10, default 2, or 5 with --console
   --patience SECONDS

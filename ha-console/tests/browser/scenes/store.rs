@@ -9,6 +9,7 @@ use ha::spi::Backend;
 use ha_conformance::Missing;
 use ha_conformance::servers::Folder;
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::mysql::{Flavor, Mysql};
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
@@ -36,6 +37,10 @@ impl Store {
                 let etcd = Etcd::builder().start().map_err(missing)?;
                 (format!("etcd://{}", etcd.member(0).client_address()), Box::new(etcd))
             }
+            "mysql" => {
+                let mysql = Mysql::start(Flavor::under_test(), &[]).map_err(missing)?;
+                (mysql.url(), Box::new(mysql))
+            }
             "postgres" => {
                 // Each of two hundred nodes has up to three connections.
                 let postgres = Postgres::start(15, &["max_connections=700"]).map_err(missing)?;
@@ -49,7 +54,9 @@ impl Store {
                 let zookeeper = ZooKeeper::builder().start().map_err(missing)?;
                 (format!("zk://{}", zookeeper.member(0).client_address()), Box::new(zookeeper))
             }
-            _ => bail!("unknown store {backend:?}; there are memory, local, etcd, postgres, redis and zk"),
+            _ => bail!(
+                "unknown store {backend:?}; there are memory, local, etcd, mysql, postgres, redis and zk"
+            ),
         };
         Ok(Self::Shared { url, _server: server })
     }
