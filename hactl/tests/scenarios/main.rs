@@ -80,7 +80,8 @@ const SHORT: [&str; 14] = [
 ];
 
 /// The scenarios that start or administer etcd themselves.
-const ONLY_ON_ETCD: [&str; 8] = [
+const ONLY_ON_ETCD: [&str; 9] = [
+    "an_outage_takes_no_entry_out_of_a_file",
     "a_leader_outlasts_each_store_being_down",
     "an_address_outlasts_an_outage_of_one_of_two_stores",
     "a_node_whose_renewals_fail_starts_its_command_once_in_each_session",

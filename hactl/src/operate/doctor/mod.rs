@@ -61,7 +61,10 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
             settings::leave(&operator.node).await;
         }
         // These errors already suggest a fix.
-        Err(error) if matches!(scheme(&settings), Some(Scheme::Kubernetes | Scheme::Mysql)) => {
+        Err(error) if scheme(&settings) == Some(Scheme::Kubernetes) => {
+            findings.push(("store", Err(error.into())))
+        }
+        Err(error) if scheme(&settings) == Some(Scheme::Mysql) && !error.is_transient() => {
             findings.push(("store", Err(error.into())))
         }
         // These errors name the certificate, or which of libpq's sources gave the password.
