@@ -279,7 +279,8 @@ impl Connection {
                 }
                 sets.push_back(rows);
             }
-            Ok::<_, mysql_async::Error>(())
+            // An error behind a result leaves the answer empty, and only a further read returns it.
+            answer.next().await.map(drop)
         };
         match within(&**runtime, *timeout, Box::pin(read)).await {
             Some(Ok(())) => Ok(Results { operation, sets }),

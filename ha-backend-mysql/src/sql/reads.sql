@@ -77,13 +77,15 @@ sql security invoker
 begin
     declare found varbinary(1005);
     declare segments longblob default x'';
+    declare continue handler for not found begin end;
     declare exit handler for sqlexception begin rollback; resignal; end;
     call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
     call hatk_snapshot_v1(in_space, in_session);
     search: while most > 0 do
-        set found = (
-            select place from hatk_entry force index (primary)
-            where place > start and place < concat(prefix, x'ff') order by place limit 1);
+        -- On MySQL, a subquery in `set` would lock the rows that it reads.
+        set found = null;
+        select place into found from hatk_entry force index (primary)
+        where place > start and place < concat(prefix, x'ff') order by place limit 1;
         if found is null then leave search; end if;
         set found = left(found, locate(x'ff', found, length(prefix) + 1));
         set segments = concat(segments, substring(found, length(prefix) + 1)), start = concat(found, x'ff'),

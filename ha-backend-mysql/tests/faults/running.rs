@@ -3,13 +3,14 @@
 use ha_conformance::servers::testbed::run;
 use ha_conformance::servers::{Direction, Proxy, Test};
 use ha_core::ErrorKind;
-use ha_core::spi::{Page, Txn, WatchEvent, WatchTarget};
+use ha_core::spi::{CollectionPage, Page, Txn, WatchEvent, WatchTarget};
 use mysql_async::prelude::Queryable;
 
 use crate::site::{
     TESTBED, TTL, connection, key, names, node, open, put, soon, start, things, until,
     until_a_lock_is_awaited, write,
 };
+use crate::support::config;
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("running":
     no_two_holders_overlap_while_some_are_killed_and_frozen,
@@ -20,6 +21,8 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("running":
     a_holder_outlasts_killed_connections_and_a_refusal_of_new_ones,
     a_commit_that_loses_a_deadlock_is_applied_once,
     a_connection_outlasts_the_wait_timeout_of_the_server,
+    no_read_waits_for_the_locks_of_a_commit,
+    an_error_behind_the_first_result_is_reported,
     the_log_stays_bounded_and_a_watch_that_it_has_left_behind_gets_a_snapshot,
 );
 
@@ -121,6 +124,35 @@ fn a_connection_outlasts_the_wait_timeout_of_the_server() {
         let session = open(&server.url()).await.unwrap();
         until(&server, "count(*) from information_schema.processlist where user = 'app' and time >= 3").await;
         write(&*session, put("later")).await;
+    });
+}
+
+fn no_read_waits_for_the_locks_of_a_commit() {
+    let server = start(&[]);
+    run(async {
+        let session = open(&server.url()).await.unwrap();
+        write(&*session, put("entry")).await;
+        let mut commit = connection(&server).await;
+        let locks =
+            "start transaction; select * from hatk_space for update; select * from hatk_entry for update";
+        commit.query_drop(locks).await.unwrap();
+        assert_eq!(soon("a listing", names(&*session)).await, ["entry"]);
+        let collections =
+            soon("the collections", session.collections(CollectionPage::below(&[], 10).unwrap())).await;
+        assert_eq!(collections.unwrap().names().len(), 1);
+    });
+}
+
+fn an_error_behind_the_first_result_is_reported() {
+    let server = start(&[]);
+    let url = format!("mysql://plain@{}/app", server.address());
+    server.sql(&format!("create user plain@'%'; {}", config(&url).schema_sql()));
+    server.sql(&config(&url).grants_sql("plain", "%"));
+    run(async {
+        let session = open(&url).await.unwrap();
+        server.sql("revoke select on app.hatk_entry from plain@'%'");
+        let error = session.list(&things(), Page::by_name(1)).await.unwrap_err();
+        assert!(error.kind() == ErrorKind::Denied && error.to_string().contains("hatk_entry"), "{error}");
     });
 }
 

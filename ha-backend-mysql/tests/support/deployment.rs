@@ -52,7 +52,8 @@ impl Database {
         let mut space = String::new();
         namespace.as_str().bytes().for_each(|byte| write!(space, "{byte:02x}").unwrap());
         let script = format!(
-            "use app; set session transaction isolation level read committed; start transaction;
+            "use app; set wait_timeout = 600; set session transaction isolation level read committed;
+             start transaction;
              select revision from hatk_space where space = $space for update; {statements}; commit"
         );
         self.0.sql(&script.replace("$space", &format!("x'{space}'")));
