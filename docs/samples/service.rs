@@ -44,7 +44,8 @@ pub(crate) fn run<T: Termination>(module: &str, main: fn() -> T) {
         sqlx::raw_sql("begin; lock table sent_mails").execute(&mut db).await.unwrap();
         assert!(first.request("PUT /mails/slow", "ops@example.org").await.starts_with("HTTP/1.1 202"));
         until("the handler runs", async || {
-            mails.get("slow").await.unwrap().unwrap().status() == Status::Claimed
+            let waits = sqlx::query("select 1 from pg_locks where not granted");
+            waits.fetch_optional(&mut db).await.unwrap().is_some()
         })
         .await;
         let mut request = first.begin_request("PUT /mails/late", "a@b").await;
@@ -133,7 +134,7 @@ async fn ended(mails: &WorkSet<String>, id: &str) -> Status {
     timeout(LONG, mails.wait_for(id)).await.in_time().unwrap().unwrap()
 }
 
-async fn until(what: &str, holds: impl AsyncFn() -> bool) {
+async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
     let polling = async {
         while !holds().await {
             sleep(Duration::from_millis(50)).await;
