@@ -169,10 +169,19 @@ impl Dialer {
         self.servers.config.password.iter().for_each(PasswordSource::accepted);
         let mut row = match connection.query(operation, "call hatk_probe_v1()").await {
             Err(failure) if failure.lacks_schema() => {
-                connection.query(operation, "select @@read_only not in ('0', 'OFF'), 0, 0, 0").await?.row()?
+                let query =
+                    "select version(), @@max_allowed_packet, @@read_only not in ('0', 'OFF'), 0, 0, 0";
+                connection.query(operation, query).await?.row()?
             }
             answer => answer?.row()?,
         };
+        let version = row.text()?;
+        if !is_supported(&version) {
+            return Err(Error::new(ErrorKind::Incompatible, operation).on(At(endpoint)).because(
+                format_args!("its version is {version:?}; use MySQL 8 or MariaDB 10.6, or a later one"),
+            ));
+        }
+        connection.packet_max = usize::try_from(row.number()?).unwrap_or(PACKET_MAX);
         let is_read_only = row.number()? != 0;
         let is_named = row.number()? != 0;
         let named_since = is_named.then_some(row.number()?);
@@ -308,14 +317,6 @@ impl Connection {
              innodb_lock_wait_timeout = {lock_wait}, lock_wait_timeout = {lock_wait}"
         );
         self.query(operation, &settings).await?;
-        let mut row = self.query(operation, "select @@max_allowed_packet, version()").await?.row()?;
-        self.packet_max = usize::try_from(row.number()?).unwrap_or(PACKET_MAX);
-        let version = row.text()?;
-        if !is_supported(&version) {
-            return Err(Error::new(ErrorKind::Incompatible, operation).on(At(&self.endpoint)).because(
-                format_args!("its version is {version:?}; use MySQL 8 or MariaDB 10.6, or a later one"),
-            ));
-        }
         Ok(())
     }
 

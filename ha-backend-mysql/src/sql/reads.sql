@@ -124,6 +124,6 @@ begin
     declare is_own, was_new boolean;
     declare since bigint;
     call hatk_is_own_v1(true, is_own, since, was_new);
-    select @@read_only not in ('0', 'OFF'), is_own, since,
+    select version(), @@max_allowed_packet, @@read_only not in ('0', 'OFF'), is_own, since,
         (select coalesce(max(promotions), 0) from hatk_store);
 end;
