@@ -176,8 +176,9 @@ def test_the_complete_service_finishes_its_work_at_sigterm(postgres, tmp_path):
         ):
             db.execute("insert into sent_mails values ('slow', 'ops@example.org')")
             mails.add("slow", "ops@example.org")
-            # A claimed item whose handler has not started would be given back.
-            until(lambda: db.execute("select from pg_locks where not granted").fetchall())
+            # Until the handler runs, the item would stay ready. The store has lock waits too.
+            blocked = "select from pg_locks where pg_backend_pid() = any(pg_blocking_pids(pid))"
+            until(lambda: db.execute(blocked).fetchall())
             late.sendall(b"PUT /mails/late HTTP/1.1\r\nhost: a\r\ncontent-length: 3\r\n")
             late.sendall(b"expect: 100-continue\r\n\r\n")
             assert b"100" in late.recv(1000)
