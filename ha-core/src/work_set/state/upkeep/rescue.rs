@@ -341,7 +341,8 @@ impl Rescuer {
         }
         let (txn, own) = draft.finish();
         let cleared = clears_doubt.then_some((name, at));
-        Some((self.step(Action::TakeBack { own, worker: found.worker, cleared }), txn))
+        // A later round may have begun, whose cursor a conflict must not move.
+        Some((Step { round, action: Action::TakeBack { own, worker: found.worker, cleared } }, txn))
     }
 
     /// Records that an own list names exactly the claims that this process holds. The proof is
