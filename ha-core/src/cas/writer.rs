@@ -30,8 +30,7 @@ const COMMIT: &str = "commit";
 /// The most transactions in one swap. Each lost race computes all of them again.
 const BATCH_MAX: usize = 256;
 
-/// After so many writes in a row the writer pauses. It knows each new version first, so no other node
-/// could win a race against it.
+/// After so many writes in a row the writer [gives way](Writer::give_way).
 const STREAK_MAX: u32 = 8;
 
 /// After so many writes in a row have overdrawn the budget, the next one waits like any commit. Otherwise a
@@ -242,11 +241,9 @@ impl Writer {
                 self.waiting_since = None;
                 let is_back_to_back = sent.saturating_since(plan.base.seen_at) < round_trip;
                 self.streak = if is_back_to_back { self.streak + 1 } else { 0 };
-                if self.streak == STREAK_MAX {
-                    self.streak = 0;
-                    let longest =
-                        (round_trip * 8).clamp(Duration::from_millis(4), Duration::from_millis(500));
-                    replica.client.sleep(replica.client.jitter(longest)).await;
+                // Slow writes must not keep the other nodes out until their commits time out.
+                if self.streak == STREAK_MAX || round_trip * self.streak >= replica.settings.timeout {
+                    self.give_way(round_trip).await;
                 }
             }
             Fate::Superseded => {
@@ -261,6 +258,15 @@ impl Writer {
             }),
         }
         Ok(())
+    }
+
+    /// Ends a streak with a pause. The winner knows each new version first, so no other node could win a
+    /// race against it. A loser needs up to a round trip to learn of its loss, so the pause is longer.
+    async fn give_way(&mut self, round_trip: Duration) {
+        self.streak = 0;
+        let client = &self.replica.client;
+        let spread = (round_trip * 6).clamp(Duration::from_millis(4), Duration::from_millis(500));
+        client.sleep(round_trip + client.jitter(spread)).await;
     }
 
     fn plan(&self, base: Arc<Snapshot>) -> Result<Plan, Error> {

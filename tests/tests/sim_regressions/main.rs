@@ -97,6 +97,16 @@ fn a_worker_with_failures_that_leaves_delayed_items_to_the_others_starves_none()
 }
 
 #[test]
+fn a_conflict_from_an_earlier_round_of_a_rescue_hides_no_claim_list() {
+    seeds_pass(Subject::Keys, &[546_273_139_754_000_403]);
+}
+
+#[test]
+fn a_busy_writer_behind_a_slow_webhook_starves_no_other_node() {
+    seeds_pass(Subject::Cas, &[2_057, 923_762_712_639_000_317]);
+}
+
+#[test]
 fn a_seed_takes_the_same_course_every_time() {
     for subject in Subject::ALL {
         let first = run(*subject, 7, Settings::default());
