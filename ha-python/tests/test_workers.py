@@ -46,6 +46,19 @@ def test_a_high_concurrency_starts_no_more_threads_than_the_load_needs(local):
         assert threading.active_count() - before < 15
 
 
+def test_a_backlog_of_quick_items_gets_enough_threads_for_batches(local):
+    node, threads = local.open(), []
+    node.work_set("mails").add_all(map(hatk.Item, range(2_000)))
+
+    def around_worker():
+        threads.append(threading.current_thread())
+        return contextlib.nullcontext()
+
+    with running(node, lambda _: None, 100, around_worker=around_worker) as work:
+        assert work.wait_drained(PATIENCE).done == 2_000
+    assert len(threads) >= 12
+
+
 def test_a_thread_that_hangs_with_a_lost_claim_is_replaced_and_then_one_of_them_ends(local):
     may_end, threads = threading.Event(), {}
 

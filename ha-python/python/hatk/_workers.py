@@ -26,6 +26,8 @@ _log = logging.getLogger("hatk")
 
 # A task is always ready, so only the runner's concurrency limits them.
 _UNLIMITED = 2**40
+# A pool grows to this many threads for larger batches. Beyond that they save little.
+_BATCH = 16
 
 
 @dataclass(frozen=True)
@@ -57,6 +59,9 @@ class _Pool:
 
     A thread takes waiting attempts one after the other, so quick items cost no switch of threads.
     One idle thread waits for the runner, and the others wait for their turn to do that.
+
+    The runner queues at most one attempt for each thread. So the pool also grows when one thread
+    has worked off such a full batch, or quick items would come two at a time.
     """
 
     def __init__(
@@ -109,12 +114,16 @@ class _Pool:
         lost = sum(not attempt.is_valid for attempt in self._running.copy())
         self._limit = self._work.concurrency + lost
 
-    def _grow(self) -> None:
-        """Starts a thread for the next attempt, unless one is idle or the limit is reached."""
-        if self._idle or self._count >= self._limit:
+    def _needs_thread(self, in_a_row: int) -> bool:
+        has_small_batches = self._count <= in_a_row and self._count < _BATCH
+        return self._count < self._limit and (not self._idle or has_small_batches)
+
+    def _grow(self, in_a_row: int = 0) -> None:
+        """Starts a thread if one is needed. The caller has taken so many attempts without a wait."""
+        if not self._needs_thread(in_a_row):
             return
         with self._roster:
-            if self._is_stopped or self._idle or self._count >= self._limit:
+            if self._is_stopped or not self._needs_thread(in_a_row):
                 return
             key = object()
             main = functools.partial(self._serve, key)
@@ -143,15 +152,18 @@ class _Pool:
     def _work_until_stopped(self, key: object) -> None:
         try:
             self._runner.add_capacity(1)
-            taken, let_others_run = self._wait(key), yielder()
+            let_others_run = yielder()
+            taken, in_a_row = self._wait(key), 1
             while taken is not None:
-                self._grow()
+                self._grow(in_a_row)
                 self._attempt(Attempt(self._work_set, *taken), taken[2])
                 if self._is_stopped or (self._limit > self._work.concurrency and self._retires()):
                     return
                 # Under a backlog this thread never waits.
                 let_others_run()
-                taken = self._runner.take() or self._wait(key)
+                taken, in_a_row = self._runner.take(), in_a_row + 1
+                if taken is None:
+                    taken, in_a_row = self._wait(key), 1
         except BaseException as error:
             # Not left to the hook, which could suppress it.
             self._fail(error)
