@@ -12,7 +12,7 @@ from tooz import locking
 from .. import _errors, _locks
 from .._grant import Grant
 from .._green import current_thread
-from ._session import Session, ignore_outage, name_of, to_bytes, translated
+from ._session import Session, for_tooz, ignore_outage, to_bytes
 
 _log = logging.getLogger("hatk")
 
@@ -42,9 +42,12 @@ class Lock(locking.Lock):
         """
         if blocking is not True:
             timeout = float(blocking or 0)
-        self._drop_lost_grants()
-        with translated():
+        if self._grants:
+            self._drop_lost_grants()
+        try:
             grant = self._acquire(shared, None if timeout is None else max(timeout, 0))
+        except _errors.Error as error:
+            raise for_tooz(error) from error
         if grant is None:
             return False
         self._grants[grant] = current_thread()
@@ -59,8 +62,10 @@ class Lock(locking.Lock):
         loss = grant.loss
         if loss is not None:
             _log.warning("the lock %r was lost while it was held: %s", self.name, loss)
-        with translated():
+        try:
             ignore_outage(grant.release)
+        except _errors.Error as error:
+            raise for_tooz(error) from error
         return loss is None
 
     @property
@@ -94,9 +99,12 @@ class Lock(locking.Lock):
             raise LockLost(f"the lock {self.name!r} is not held: {self.loss or 'not acquired'}")
 
     def _grant(self) -> Grant | None:
-        grants, caller = self._grants.copy(), current_thread()
-        own = (grant for grant, thread in grants.items() if thread == caller)
-        return next(own, None) or next(iter(grants), None)
+        grants = self._grants.copy()
+        if len(grants) > 1:
+            for grant, thread in grants.items():
+                if thread == current_thread():
+                    return grant
+        return next(iter(grants), None)
 
     def _forget(self, grant: Grant) -> bool:
         self._held.discard(grant)
@@ -111,9 +119,8 @@ class Lock(locking.Lock):
                 grant._release_in_background()
 
     def _acquire(self, shared: bool, timeout: float | None) -> Grant | None:
-        session, name = self._session(), name_of("lock", to_bytes(self.name))
-        both = session.waiting.rw_lock(name)
-        lock = both.read() if shared else both.write()
+        session = self._session()
+        lock = session.lock(to_bytes(self.name), shared)
         if timeout is None:
             return lock.acquire()
         deadline = time.monotonic() + timeout

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import hashlib
 import logging
 import math
@@ -20,6 +21,7 @@ import tooz
 from tooz import coordination
 
 from .. import _errors, _native
+from .._locks import Lock
 from .._node import Node, connect
 from .._waiting import Blocking, Polled
 from ._options import Options
@@ -36,6 +38,8 @@ _ATTEMPT = 10.0
 _SOCKET_TIMEOUT = 30.0
 # How often an idle thread calls `Session.upkeep`, in seconds.
 _UPKEEP = 1.0
+# Services ask for a new lock object each time, so the handles of this many locks are reused.
+_LOCKS_KEPT = 128
 
 
 def name_of(kind: str, raw: bytes) -> str:
@@ -51,15 +55,25 @@ def to_bytes(name: bytes | str) -> bytes:
     return name.encode() if isinstance(name, str) else name
 
 
+def for_tooz(error: _errors.Error) -> tooz.ToozError:
+    """Services retry only ``ToozConnectionError``."""
+    is_outage = isinstance(error, (_errors.Unavailable, _errors.Timeout))
+    kind = coordination.ToozConnectionError if is_outage else tooz.ToozError
+    return kind(str(error), cause=error)
+
+
 @contextlib.contextmanager
 def translated() -> Iterator[None]:
-    """Raises the errors of tooz. Services retry only ``ToozConnectionError``."""
+    """Raises the errors of tooz."""
     try:
         yield
-    except (_errors.Unavailable, _errors.Timeout) as error:
-        raise coordination.ToozConnectionError(str(error), cause=error) from error
     except _errors.Error as error:
-        raise tooz.ToozError(str(error), cause=error) from error
+        raise for_tooz(error) from error
+
+
+def _lock_of(node: Node[Blocking], name: bytes, shared: bool) -> Lock[Any]:
+    both = node.rw_lock(name_of("lock", name))
+    return both.read() if shared else both.write()
 
 
 class _Patient(Blocking):
@@ -101,8 +115,9 @@ class Session:
         native = self.node._node
         self.patient: Node[Blocking] = Node(native, _Patient(native, options.patience or _ATTEMPT))
         """The same node for one attempt of a call, which fails in a long outage."""
-        self.waiting = self.node if options.patience is None else self.patient
-        """The same node for locks, whose waits have no limit but the option ``patience``."""
+        waiting = self.node if options.patience is None else self.patient
+        self.lock = functools.lru_cache(_LOCKS_KEPT)(functools.partial(_lock_of, waiting))
+        """One side of the lock with a name. Its waits have no limit but the option ``patience``."""
         self.upkeep: Callable[[], None] = lambda: None
         """The thread calls this before each attempt of a request, and while it is idle."""
         self._patience = options.patience
