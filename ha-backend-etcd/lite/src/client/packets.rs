@@ -171,7 +171,7 @@ mod tests {
         let (head, body) = (frame(HEADERS, END_HEADERS, b"head"), frame(DATA, 1, b"body"));
         send(&mut client, &pong()).await;
         send(&mut client, &head).await;
-        assert_eq!(received(&mut server), []);
+        assert_eq!(received(&mut server), b"");
         send(&mut client, &body).await;
         assert_eq!(received(&mut server), [pong(), head, body].concat());
     }
@@ -201,7 +201,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_server_that_does_not_read_stops_the_writes_and_then_gets_all_bytes() {
         let (mut client, mut server) = connection(100).await;
-        let (mut sent, data) = (Vec::new(), frame(DATA, 0, &[1; 1_000]));
+        let (mut sent, data) = (Vec::<u8>::new(), frame(DATA, 0, &[1; 1_000]));
         while client.write_all(&data).now_or_never().is_some() {
             sent.extend(&data);
             assert!(sent.len() < 2 * UNSENT_MAX);
