@@ -119,7 +119,7 @@ class _Pool:
         return self._count < self._limit and (not self._idle or has_small_batches)
 
     def _grow(self, in_a_row: int = 0) -> None:
-        """Starts a thread if one is needed. The caller has taken so many attempts without a wait."""
+        """Starts a thread if one is needed, after so many attempts without a wait."""
         if not self._needs_thread(in_a_row):
             return
         with self._roster:

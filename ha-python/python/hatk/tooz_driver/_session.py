@@ -21,7 +21,8 @@ import tooz
 from tooz import coordination
 
 from .. import _errors, _native
-from .._locks import Lock
+from .._grant import Grant
+from .._locks import Lock, WriteGrant
 from .._node import Node, connect
 from .._waiting import Blocking, Polled
 from ._options import Options
@@ -71,7 +72,7 @@ def translated() -> Iterator[None]:
         raise for_tooz(error) from error
 
 
-def _lock_of(node: Node[Blocking], name: bytes, shared: bool) -> Lock[Any]:
+def _lock_of(node: Node[Blocking], name: bytes, shared: bool) -> Lock[Grant] | Lock[WriteGrant]:
     both = node.rw_lock(name_of("lock", name))
     return both.read() if shared else both.write()
 
