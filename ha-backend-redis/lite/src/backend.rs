@@ -138,6 +138,8 @@ fn capabilities_of(config: &RedisConfig) -> Capabilities {
     capabilities.watches_keep_order = true;
     // Gain: 1.2 times the items of eight workers that claim 100 at a time (test profile).
     capabilities.takes = true;
+    // Gain: 1.14 times the items of a runner (`cargo xtask bench release redis items`).
+    capabilities.settles_with_takes = true;
     // The caller of a commit queues it for the connection, whose task writes it. Together with
     // `plain.lua` an uncontended mutex is 1.2 times as fast (test profile). Alone it gains 1.07
     // (`uncontended`, release build).

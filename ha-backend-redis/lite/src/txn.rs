@@ -343,7 +343,7 @@ fn add_take(call: &mut Call, take: &Take) {
     }
     call.add(wanted.now.to_string());
     call.add(wanted.items_max.max(Wanted::LATER_LISTS).to_string());
-    for flag in [wanted.is_sorted, wanted.takes_suspect] {
+    for flag in [wanted.is_sorted, wanted.takes_suspect, wanted.is_tally_changed] {
         call.add(u8::from(flag).to_string());
     }
 }

@@ -20,6 +20,7 @@ use crate::site::{self, LONG, TTL, Test};
 
 pub(crate) const TESTS: &[Test] = &[
     ("refusals::a_full_server_takes_nothing_from_holders_and_says_that_it_is_full", full),
+    ("refusals::a_full_server_stores_a_result_though_it_refuses_the_claim_beside_it", full_worker),
     ("refusals::a_server_that_cannot_save_is_named_and_the_advised_setting_brings_sessions_back", unsaved),
     ("refusals::a_server_that_is_made_a_replica_for_a_moment_costs_no_grant", read_only),
     ("refusals::a_server_that_wants_a_password_from_now_on_says_so", locked),
@@ -90,6 +91,41 @@ fn full() {
         other.mutex("m").unwrap().acquire_timeout(LONG).await.in_time().release().await.unwrap();
         for node in [node, other] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
+        }
+    });
+}
+
+fn full_worker() {
+    let servers = site::one();
+    let server = servers.primary_of(site::NAMESPACE);
+    site::runtime().block_on(async {
+        let node = node(&servers.url(), "node").await;
+        let work = node.work_set::<u32>("w").unwrap();
+        for item in 0..3 {
+            work.add(&item.to_string(), &item).await.unwrap();
+        }
+        // The first result of a worker adds its entries, so the server fills up during the second.
+        let runner = work.run(1, |attempt| {
+            if *attempt.item() == 1 {
+                server.tell(&["CONFIG", "SET", "maxmemory", "1"]);
+            }
+            async { Ok(()) }
+        });
+        let done = async |count| {
+            while work.stats().await.unwrap().done < count {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            work.stats().await.unwrap()
+        };
+        let checks = async {
+            let stats = done(2).await;
+            assert_eq!((stats.ready, stats.claimed, stats.done), (1, 0, 2));
+            server.tell(&["CONFIG", "SET", "maxmemory", "0"]);
+            done(3).await;
+        };
+        tokio::select! {
+            ended = runner => panic!("the runner has ended: {ended:?}"),
+            checked = tokio::time::timeout(LONG, checks) => checked.in_time(),
         }
     });
 }

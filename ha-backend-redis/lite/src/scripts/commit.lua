@@ -169,7 +169,7 @@ if reading then
 end
 results[1] = answer('K')
 local text = concat(results)
-return choose and {text, told or {}} or text
+return choose and {text, reported(told)} or text
 
 --- fence
 -- Raises the epoch of a session, so that its unapplied commits of earlier epochs are rejected.

@@ -48,7 +48,7 @@ const WATCH: &str = include_str!("watch.lua");
 const READ: &str = include_str!("read.lua");
 const COMMIT: &str = include_str!("commit.lua");
 /// Stands in for `take.lua` in a commit without a take.
-const WITHOUT_TAKE: &str = "local choose, take_chosen";
+const WITHOUT_TAKE: &str = "local choose, take_chosen, reported";
 
 impl Script {
     pub(crate) const ALL: [Self; 14] = [

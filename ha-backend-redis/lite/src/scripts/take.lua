@@ -1,6 +1,6 @@
 -- Chooses what a worker takes of a work-set, as `Take::plan` of the contract does. `Wanted`
--- describes the values and names there. A transaction with a take is alone in its call, so no
--- unwritten change is missing here. Its last arguments say what is wanted.
+-- describes the values and names there. A transaction with a take is alone in its call, and the
+-- choice precedes its own operations. Its last arguments say what is wanted.
 --
 -- The server does nothing else meanwhile, so the work for each item is kept small: ids are copied
 -- between lists in their stored form.
@@ -98,24 +98,24 @@ end
 -- Returns the operations, and the lengths of the places of their collections; `nil` if there are
 -- none.
 --
--- The caller gets the stored items, in the order of the record. Each operation follows: its
+-- The keys of the taken items come first, in the order of the record. Each operation follows: its
 -- collection, its key, the previous entry (or `false`), and the new value (`false` for a deletion).
 local function choose()
     local ready, later, items, record, record_place, entry, entry_place, announcement, tally, tally_place, counts, items_max, operations_max, bytes_max, now,
-        later_max, is_sorted, takes_suspect = unpack(ARGV, #ARGV - 17)
+        later_max, is_sorted, takes_suspect, is_tally_changed = unpack(ARGV, #ARGV - 18)
     items_max, operations_max, bytes_max, now = tonumber(items_max), tonumber(operations_max), tonumber(bytes_max), tonumber(now)
     local found = {}
     add_ready(found, ready, items_max, floor(operations_max / 2), takes_suspect == '1')
     local count = #found
-    if not add_due(found, later, now, tonumber(later_max), is_sorted == '1') then return end
+    if not add_due(found, later, now, tonumber(later_max), is_sorted == '1') then found = {} end
     if #found > count then table.sort(found, is_before) end
 
-    local told = {{}}
+    local keys, taken, parts, size = {}, 0, {'\1'}, 0
+    local told = {keys}
     local function add(collection, key, before, value)
         local at = #told
         told[at + 1], told[at + 2], told[at + 3], told[at + 4] = collection, key, before, value
     end
-    local keys, taken, parts, size = {}, 0, {'\1'}, 0
     for position, one in ipairs(found) do
         size = size + one.bytes
         if taken >= items_max or position > 1 and size > bytes_max then break end
@@ -137,17 +137,16 @@ local function choose()
         end
         add(one.collection, one.key, stored, rest)
     end
-    if taken > 0 then
-        told[1] = call('HMGET', STATE, unpack(keys))
-        add(RECORDS, record, false, concat(parts))
+    if taken > 0 then add(RECORDS, record, false, concat(parts)) end
+    if taken > 0 or is_tally_changed == '1' then
         local numbers = {}
         for number_before in string.gmatch(counts, '%S+') do numbers[#numbers + 1] = tonumber(number_before) end
         numbers[1], numbers[2] = numbers[1] - taken, numbers[2] + taken
         -- The sign is the lowest bit.
         for at, signed in ipairs(numbers) do numbers[at] = encoded(signed < 0 and -2 * signed - 1 or 2 * signed) end
         add(TALLIES, tally, call('HGET', STATE, tally), '\1' .. concat(numbers))
-        if announcement ~= '' then add(WORKERS, entry, call('HGET', STATE, entry), announcement) end
     end
+    if taken > 0 and announcement ~= '' then add(WORKERS, entry, call('HGET', STATE, entry), announcement) end
     if not told[2] then return end
     local places = {
         [READY] = #ready, [LATER] = #later, [RECORDS] = tonumber(record_place), [TALLIES] = tonumber(tally_place), [WORKERS] = tonumber(entry_place),
@@ -184,4 +183,11 @@ local function take_chosen(told, places, changes)
         call('HDEL', STATE, unpack(gone))
         call('ZREM', INDEX, unpack(removed))
     end
+end
+
+-- What the caller gets: the choice, with the items as the commit has left them in place of their keys.
+local function reported(told)
+    if not told then return {} end
+    if told[1][1] then told[1] = call('HMGET', STATE, unpack(told[1])) end
+    return told
 end
