@@ -15,8 +15,6 @@ use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tower::{BoxError, Service};
 
-use super::packets::FewerPackets;
-
 /// A slower look-up serves a later attempt. It fails before the request times out, so that the error
 /// names the step.
 const LOOK_UP_TIMEOUT: Duration = Duration::from_millis(500);
@@ -70,10 +68,8 @@ impl Service<Uri> for Connector {
         Box::pin(async move {
             let tcp = connecting.await?.into_inner();
             let bytes: Box<dyn ByteStream> = match tls {
-                None => Box::new(FewerPackets::new(tcp)),
-                Some(tls) => Box::new(FewerPackets::new(
-                    tokio::time::timeout(timeout, tls.connect(&host, tcp)).await??,
-                )),
+                None => Box::new(tcp),
+                Some(tls) => Box::new(tokio::time::timeout(timeout, tls.connect(&host, tcp)).await??),
             };
             Ok(TokioIo::new(bytes))
         })

@@ -14,7 +14,6 @@ mod fuzz_test;
 pub mod grpc;
 mod login;
 pub mod messages;
-mod packets;
 pub(crate) mod pages;
 mod transport;
 
