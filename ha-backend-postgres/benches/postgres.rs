@@ -13,6 +13,7 @@ use std::future::poll_fn;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use ha_conformance::figures::Core;
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::{Proxy, testbed};
 use ha_core::Coordinator;
@@ -37,11 +38,13 @@ fn main() {
     let is_wanted = |part: &str| named.is_empty() || named.iter().any(|name| name == part);
     let micros = std::env::var("HA_BENCH_FLUSH_MICROS").unwrap_or("1000".into());
     let flush = format!("commit_delay = {micros}");
+    Core::Server.enter();
     let server = match Postgres::start(version(), &[&flush, "commit_siblings = 0"]) {
         Ok(server) => server,
         Err(missing) => return println!("no figures of postgres: {missing}"),
     };
     let url = &server.url();
+    Core::Client.enter();
     testbed::run(async {
         client(url).await.batch_execute(TABLES).await.unwrap();
         if is_wanted("locks") {

@@ -6,6 +6,7 @@ It takes the commands of ha-toolkit/benches/peers/library.rs.
 from __future__ import annotations
 
 import asyncio
+import os
 import sys
 import threading
 import time
@@ -55,7 +56,7 @@ async def on_tasks(url: str, ttl: int, queue: str, concurrency: int) -> list[flo
 
 
 def main(mode: str, url: str, ttl: int) -> None:
-    with hatk.connect(url, node=f"producer-of-{mode}", ttl=ttl) as node:
+    with hatk.connect(url, node=f"producer-{os.getpid()}", ttl=ttl) as node:
         for line in sys.stdin:
             answer, (command, *words) = "ok", line.split()
             if command == "fill":

@@ -1,10 +1,13 @@
 """The workers of hatk against Dramatiq, Celery, arq and a pool of threads, in one run.
 
-`cargo xtask bench peers python` builds the package for release, and runs this.
+`cargo xtask bench peers python` builds the package for release, and runs this. The argument is the
+folder of `results.jsonl`.
 """
 
 from __future__ import annotations
 
+import json
+import os
 import statistics
 import subprocess
 import sys
@@ -43,12 +46,15 @@ def alternate(urls: dict[str, str], concurrency: int) -> dict[str, list[Cost]]:
     return costs
 
 
-def compare_rates(server: servers.Server, ours: str, peers: list[str], concurrency: int) -> None:
+def compare_rates(server: servers.Server, ours: str, peers: list[str], concurrency: int) -> str:
+    """Returns the line for `results.jsonl`."""
     urls = {ours: server.url, **dict.fromkeys(peers, f"redis://127.0.0.1:{server.port}")}
     costs = alternate(urls, concurrency)
     for peer in peers:
         ratio = statistics.median(a.rate / b.rate for a, b in zip(costs[ours], costs[peer]))
         print(f"figure python.redis.items.{peer} {ratio:.2f} x target >= 3", flush=True)
+    series = [{"library": name, "figures": [it.rate for it in costs[name]]} for name in costs]
+    return json.dumps({"part": ours, "store": "redis", "series": series}) + "\n"
 
 
 def compare_processor_time() -> None:
@@ -57,12 +63,21 @@ def compare_processor_time() -> None:
     print(f"figure python.memory.item_time {ratio:.2f} x target <= 3", flush=True)
 
 
-def main() -> None:
-    compare_processor_time()
+def main(results: Path) -> None:
+    # A process inherits the cores of its parent.
+    cores = sorted(os.sched_getaffinity(0))[:2]
+    os.sched_setaffinity(0, cores[:1])
     with tempfile.TemporaryDirectory() as folder, servers.start("redis", Path(folder)) as server:
-        compare_rates(server, "hatk_threads", ["dramatiq", "celery"], THREADS)
-        compare_rates(server, "hatk_asyncio", ["arq"], TASKS)
+        os.sched_setaffinity(0, cores[-1:])
+        compare_processor_time()
+        lines = [
+            compare_rates(server, "hatk_threads", ["dramatiq", "celery"], THREADS),
+            compare_rates(server, "hatk_asyncio", ["arq"], TASKS),
+        ]
+    results.mkdir(parents=True, exist_ok=True)
+    with (results / "results.jsonl").open("a") as file:
+        file.writelines(lines)
 
 
 if __name__ == "__main__":
-    main()
+    main(Path(sys.argv[1]))

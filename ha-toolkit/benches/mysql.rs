@@ -14,7 +14,7 @@ use std::time::Duration;
 use ha::Coordinator;
 use ha::work_set::Item;
 use ha_conformance::figures::peers::{self, Contender};
-use ha_conformance::figures::{Failure, failed};
+use ha_conformance::figures::{Core, Failure, failed};
 use ha_conformance::servers::mysql::{Flavor, Mysql};
 use ha_conformance::servers::postgres::Postgres;
 use tokio::runtime::Runtime;
@@ -38,6 +38,7 @@ fn main() -> Result<(), Failure> {
         return Err(format!("unknown part {unknown:?}; there are {}", PARTS.join(", ")).into());
     }
     let is_wanted = |part: &str| named.is_empty() || named.iter().any(|name| name == part);
+    Core::Server.enter();
     let (mysql, postgres) = match (Mysql::start_on_disk(Flavor::under_test()), Postgres::start_on_disk(15)) {
         (Ok(mysql), Ok(postgres)) => (mysql, postgres),
         (Err(missing), _) | (_, Err(missing)) => {
@@ -45,6 +46,7 @@ fn main() -> Result<(), Failure> {
             return Ok(());
         }
     };
+    Core::Client.enter();
     let stores = Stores { mysql: mysql.url(), postgres: postgres.url(), runtime: Runtime::new()? };
     if is_wanted("locks") {
         stores.compare("lock_alone", 1, async |nodes, _| locks(nodes, 1).await)?;

@@ -9,10 +9,11 @@ use std::process::{Command, Stdio};
 
 use crate::failure::Failure;
 use crate::hatk::Benchmark;
+use crate::released::{RELEASES, Release};
 use crate::workspace::Workspace;
 use crate::{command, console, executables, hatk, peers, setup};
 
-/// The features for benchmarks. `metrics` stays off, as by default, because it would add overhead.
+/// The features for benchmarks. The simulator's add some overhead, so `peers` builds our side without them.
 const FEATURES: &str = "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/mysql,\
                         ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
 /// Packages that are excluded because they would enable more features.
@@ -30,7 +31,7 @@ const WITHOUT_BENCHMARKS: [&str; 11] = [
     "xtask",
 ];
 
-/// The benchmark that is written in Python.
+/// The word that selects the benchmarks that are written in Python.
 const PYTHON: &str = "python";
 
 /// The parts of the benchmark `engine`, which can be selected by their own names.
@@ -58,29 +59,43 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
             figures.extend(measure(scenarios.args(["--ignored", "short_programs::round_trips"]))?);
         }
         (PYTHON, ["outages"]) => return command::run(&mut python(Benchmark::Outages)?),
-        (PYTHON, _) | ("peers", [PYTHON]) => {}
+        ("peers", [PYTHON]) | (PYTHON, []) => {}
+        ("peers", _) => {
+            peers::prepare(workspace, parts)?;
+            figures.extend(measure(beside_peers(workspace).args(parts))?);
+        }
+        ("release", _) => {
+            let (release, parts) = release_among(parts);
+            peers::prepare_release(workspace, release, parts)?;
+            println!("the working tree beside {}", release.commit);
+            figures.extend(measure(beside_peers(workspace).arg("--release").args(parts))?);
+        }
         _ => {
-            let mut cargo = named(workspace, name);
             if *name == "mysql" {
                 setup::fetch(workspace, &["mariadb", "mariadbd", "postgres-15"])?;
             }
-            if *name == "peers" {
-                cargo.env("HA_BENCH_PEERS", peers::prepare(workspace, parts)?);
-                cargo.args(
-                    peers::has_kubernetes(parts).then_some("--features=ha-toolkit/kubernetes-standalone"),
-                );
-            }
-            figures.extend(measure(cargo.arg("--").args(parts))?);
+            figures.extend(measure(named(workspace, name).arg("--").args(parts))?);
         }
     }
-    if [PYTHON, "*"].contains(name) {
-        figures.extend(measure(python(Benchmark::Locks)?.args(parts))?);
-    }
-    if matches!((*name, parts), ("peers", [] | [PYTHON])) {
-        figures.extend(measure(&mut python(Benchmark::Workers)?)?);
+    if matches!((*name, parts), (PYTHON, []) | ("peers", [] | [PYTHON])) {
+        figures.extend(measure(python(Benchmark::Workers)?.arg(peers::folder(workspace)))?);
     }
     println!("\n{}", table(&figures));
     if options.is_empty() { Ok(()) } else { compare(&figures) }
+}
+
+/// The release that the first of `words` names, or else the last release, and the other words.
+fn release_among<'a>(words: &'a [&'a str]) -> (Release, &'a [&'a str]) {
+    let [.., last] = RELEASES;
+    let named = RELEASES.into_iter().find(|release| words.first() == Some(&release.commit));
+    named.map_or((last, words), |release| (release, &words[1..]))
+}
+
+/// The command for the benchmark `peers`, up to its arguments.
+fn beside_peers(workspace: &Workspace) -> Command {
+    let mut cargo = named(workspace, "peers");
+    cargo.env("HA_BENCH_PEERS", peers::folder(workspace)).arg("--");
+    cargo
 }
 
 /// The command for the benchmarks whose names match `name`.
@@ -246,6 +261,16 @@ mod tests {
         ] {
             assert_eq!(figure(line).is_met(), met, "{line}");
         }
+    }
+
+    #[test]
+    fn the_last_release_is_compared_unless_another_is_named() {
+        let chosen = |words| {
+            let (release, rest) = release_among(words);
+            (release.commit, rest)
+        };
+        assert_eq!(chosen(&["redis"]), (RELEASES.last().unwrap().commit, &["redis"][..]));
+        assert_eq!(chosen(&["43b8afe9", "redis"]), ("43b8afe9", &["redis"][..]));
     }
 
     #[test]

@@ -85,7 +85,6 @@ pub(crate) fn portable_stage(workspace: &Workspace) -> Result<Verdict, Failure> 
 /// Builds the package for release, and returns the command of a script in `benches`.
 pub(crate) fn benchmark(workspace: &Workspace, script: Benchmark) -> Result<Command, Failure> {
     let (script, servers, environment): (_, &[&str], _) = match script {
-        Benchmark::Locks => ("locks", &["redis-server", "etcd", "zookeeper"], test_environment(workspace)?),
         Benchmark::Outages => ("outages", &["redis-server", "etcd"], test_environment(workspace)?),
         Benchmark::Workers => ("workers", &["redis-server"], peers_environment(workspace)?),
     };
@@ -103,9 +102,20 @@ pub(crate) fn release(workspace: &Workspace) -> Result<PathBuf, Failure> {
     lay_out(workspace, "release")
 }
 
+/// Like [`release`], for the extracted `tree` of an earlier release.
+pub(crate) fn release_of(workspace: &Workspace, tree: &Path) -> Result<PathBuf, Failure> {
+    // The file of a `cdylib` has no hash in its name. In a shared folder it would replace the current one.
+    let target = tree.join("target");
+    let mut cargo = workspace.cargo(["build", "--release", "--package", FOLDER]);
+    command::run(cargo.current_dir(tree).env("CARGO_TARGET_DIR", &target))?;
+    let site = tree.join(FOLDER).join("python");
+    complete(&site, tree, &target.join("release"))
+        .map_err(Failure::because(format!("write {}", site.display())))?;
+    Ok(site)
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Benchmark {
-    Locks,
     Outages,
     Workers,
 }
@@ -180,16 +190,20 @@ fn lay_out(workspace: &Workspace, profile: &str) -> Result<PathBuf, Failure> {
             fs::create_dir_all(site.join(inside).with_file_name(""))?;
             fs::copy(workspace.root().join(file), site.join(inside))?;
         }
-        let library = workspace.target().join(profile).join("libhatk_native.so");
-        fs::copy(library, site.join("hatk/_native.abi3.so"))?;
-        let project = fs::read_to_string(workspace.root().join(FOLDER).join("pyproject.toml"))?;
-        let metadata = site.join("hatk-0.dist-info");
-        fs::create_dir(&metadata)?;
-        fs::write(metadata.join("METADATA"), "Name: hatk\nVersion: 0\n")?;
-        fs::write(metadata.join("entry_points.txt"), entry_points(&project))
+        complete(&site, workspace.root(), &workspace.target().join(profile))
     };
     copy().map_err(Failure::because(format!("lay the package out in {}", site.display())))?;
     Ok(site)
+}
+
+/// Adds the library in the folder `built`, and the entry points of `tree`, to the sources in `site`.
+fn complete(site: &Path, tree: &Path, built: &Path) -> std::io::Result<()> {
+    fs::copy(built.join("libhatk_native.so"), site.join("hatk/_native.abi3.so"))?;
+    let project = fs::read_to_string(tree.join(FOLDER).join("pyproject.toml"))?;
+    let metadata = site.join("hatk-0.dist-info");
+    fs::create_dir_all(&metadata)?;
+    fs::write(metadata.join("METADATA"), "Name: hatk\nVersion: 0\n")?;
+    fs::write(metadata.join("entry_points.txt"), entry_points(&project))
 }
 
 /// The entry points of `pyproject.toml`, in the form of `entry_points.txt`.

@@ -89,7 +89,9 @@ cargo xtask <command>
                       measures all, or one such as `fleet`, `redis`, `python` or `console`; with --check, a missed target is a failure
   bench [--check] peers [store ..] [part ..]
                       measures beside other libraries on the same server; needs a JDK, python3, node and npm.
-                      Stores: etcd, zk, redis. Parts: lock, many, contended, items, counts, stop, kill, rollout
+                      ha-toolkit/benches/README.md lists the stores and the parts
+  bench [--check] release [commit] [store ..] [part ..]
+                      measures the working tree beside the last release, or beside the one named
   bench peers python  only the workers of hatk, beside Dramatiq, Celery and arq
   bench move [store]  moves a million items from a file to `postgres` and to `redis`
   bench mysql [part ..]

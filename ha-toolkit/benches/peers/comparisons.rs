@@ -1,129 +1,115 @@
-//! The runner beside queues that were made for PostgreSQL, and with keys beside itself on Redis.
-
-use std::sync::atomic::{AtomicU32, Ordering};
+//! The comparisons of speed: which libraries take turns at which work, and our targets.
 
 use ha_conformance::figures::Failure;
-use ha_conformance::figures::peers::{Contender, take_turns};
+use ha_conformance::figures::peers::{Contender, take_turns_for};
 
 use crate::TTL;
-use crate::library::{Library, Process};
-use crate::results::{Row, median};
-use crate::store::{Server, Store};
+use crate::library::Library::{
+    self, Apalis, BullMq, Curator, Go, Graphile, Hatk, HatkThreads, HatkTooz, Ours, OursPlain, OursStream,
+    RedisPy, Released, Rslock, Tooz,
+};
+use crate::library::Process;
+use crate::results::Row;
+use crate::store::Server;
+use crate::store::Store::{self, Etcd, MySql, Postgres, Redis, ZooKeeper};
+use crate::work::Work::{self, Contended, Keys, Lock, Many, UnpinnedLock, Wake};
+use crate::work::{DRAIN, warm_up};
 
-/// How many items a round of `wake` adds.
-const WAKES: u32 = 21;
+/// The target of a peer whose ratio is only printed.
+const NONE: &str = "";
 
-/// The number of keys in the part `keys`.
-const KEYS: u32 = 1_000;
+/// The done items of all rounds have to fit into the small heap of our ZooKeeper.
+const SHORT_DRAIN: Work = Work::Drain { items: 4_000 };
+const ITEMS_24: Work = Work::Items { processes: 1, handlers: 24 };
+const ITEMS_100: Work = Work::Items { processes: 1, handlers: 100 };
+const ITEMS_4X24: Work = Work::Items { processes: 4, handlers: 24 };
+const QUEUES: Peers = &[(Graphile, ">= 1.5"), (Apalis, ">= 1.5")];
 
-pub(crate) fn on_postgres(parts: &[&str]) -> Result<(), Failure> {
-    let server = Server::start(Store::Postgres)?;
-    if parts.contains(&"items") {
-        let all = [Library::Ours, Library::Graphile, Library::Apalis, Library::OursPlain];
-        let targets = [(Library::Graphile, ">= 1.5"), (Library::Apalis, ">= 1.5")];
-        let alone = compare(&server, "items_24", &all, 1, &targets, |workers| items(workers, 24))?;
-        compare(&server, "items_100", &all, 1, &targets, |workers| items(workers, 100))?;
-        let four = compare(&server, "items_4x24", &all, 4, &targets, |workers| items(workers, 24))?;
-        println!("figure postgres_items_4x24_to_one_process {:.2} ratio target >= 1", four / alone);
-    }
-    if parts.contains(&"keys") {
-        let (all, targets) = ([Library::Ours, Library::Graphile], [(Library::Graphile, ">= 5")]);
-        compare(&server, "keys_24", &all, 1, &targets, |workers| items_with_keys(workers, 24))?;
-    }
-    if parts.contains(&"hatk") {
-        let all = [Library::Hatk, Library::Graphile, Library::HatkThreads];
-        let targets = [(Library::Graphile, ">= 0.7")];
-        compare(&server, "hatk_24", &all, 1, &targets, |workers| items(workers, 24))?;
-    }
-    if parts.contains(&"wake") {
-        compare(
-            &server,
-            "wake",
-            &[Library::Ours, Library::Graphile],
-            1,
-            &[(Library::Graphile, "<= 1")],
-            wake,
-        )?;
-    }
-    Ok(())
+/// No library in Python takes several locks at once, because that would measure the lock of the
+/// interpreter. The peers on Redis have no queue: their waiters poll, and the holder mostly wins again.
+pub(crate) static ALL: [Comparison; 31] = [
+    new("lock", Etcd, Lock, Ours, &[(Go, "<= 1.0")]),
+    new("lock", ZooKeeper, Lock, Ours, &[(Curator, "<= 0.7")]),
+    new("lock", Redis, Lock, Ours, &[(Rslock, NONE), (RedisPy, "<= 1.0")]),
+    new("lock", Postgres, Lock, Ours, &[]),
+    new("lock", MySql, Lock, Ours, &[]),
+    new("unpinned", Etcd, UnpinnedLock, Ours, &[(Go, NONE)]),
+    new("unpinned", ZooKeeper, UnpinnedLock, Ours, &[(Curator, NONE)]),
+    new("unpinned", Redis, UnpinnedLock, Ours, &[(Rslock, NONE), (RedisPy, NONE)]),
+    new("many", Etcd, Many, Ours, &[(Go, ">= 2.5")]),
+    new("many", ZooKeeper, Many, Ours, &[(Curator, ">= 3.5")]),
+    new("many", Redis, Many, Ours, &[(Rslock, ">= 0.6")]),
+    new("many", Postgres, Many, Ours, &[]),
+    new("many", MySql, Many, Ours, &[]),
+    new("contended", Etcd, Contended, Ours, &[(Go, ">= 12")]),
+    new("contended", ZooKeeper, Contended, Ours, &[(Curator, ">= 2")]),
+    new("items", Etcd, DRAIN, Ours, &[]),
+    new("items", ZooKeeper, SHORT_DRAIN, Ours, &[]),
+    new("items", Redis, DRAIN, Ours, &[(BullMq, ">= 4"), (Apalis, NONE)]),
+    new("items", Postgres, ITEMS_100, Ours, QUEUES),
+    new("items", MySql, ITEMS_100, Ours, &[]),
+    new("stream", Redis, DRAIN, OursStream, &[(BullMq, ">= 4")]),
+    new("prefetch", Postgres, ITEMS_24, Ours, &[(Graphile, ">= 1.5"), (OursPlain, NONE)]),
+    new("processes", Postgres, ITEMS_4X24, Ours, QUEUES),
+    new("keys", Redis, Keys { handlers: 100 }, Ours, &[(OursPlain, ">= 0.33")]),
+    new("keys", Postgres, Keys { handlers: 24 }, Ours, &[(Graphile, ">= 5")]),
+    new("wake", Postgres, Wake, Ours, &[(Graphile, "<= 1")]),
+    new("tooz", Etcd, Lock, HatkTooz, &[(Tooz, "<= 1.0")]),
+    new("tooz", ZooKeeper, Lock, HatkTooz, &[(Tooz, "<= 1.0")]),
+    new("tooz", Redis, Lock, HatkTooz, &[(Tooz, "<= 1.0")]),
+    new("tasks", Postgres, ITEMS_24, Hatk, &[(Graphile, ">= 0.7")]),
+    new("threads", Postgres, ITEMS_24, HatkThreads, &[(Graphile, ">= 0.7")]),
+];
+
+/// Libraries, each with the target of the ratio of our figure to its figure.
+type Peers = &'static [(Library, &'static str)];
+
+pub(crate) struct Comparison {
+    pub(crate) part: &'static str,
+    pub(crate) store: Store,
+    work: Work,
+    ours: Library,
+    peers: Peers,
 }
 
-pub(crate) fn on_redis(parts: &[&str]) -> Result<(), Failure> {
-    if parts.contains(&"keys") {
-        let (all, targets) = ([Library::Ours, Library::OursPlain], [(Library::OursPlain, ">= 0.33")]);
-        let server = Server::start(Store::Redis)?;
-        compare(&server, "keys_100", &all, 1, &targets, |workers| items_with_keys(workers, 100))?;
+const fn new(part: &'static str, store: Store, work: Work, ours: Library, peers: Peers) -> Comparison {
+    Comparison { part, store, work, ours, peers }
+}
+
+impl Comparison {
+    pub(crate) fn with_peers(&'static self) -> Result<(), Failure> {
+        self.measure(self.peers)?.save()
     }
-    Ok(())
-}
 
-/// Lets the `libraries` take turns at a `round`, each with this many `processes`. Returns our median.
-fn compare(
-    server: &Server,
-    part: &'static str,
-    libraries: &[Library],
-    processes: usize,
-    targets: &[(Library, &'static str)],
-    round: fn(&mut [Process]) -> Result<f64, Failure>,
-) -> Result<f64, Failure> {
-    let mut contenders = Vec::new();
-    for library in libraries {
-        let start = |_| Process::start(*library, server.endpoint(), TTL);
-        let mut workers = (0..processes).map(start).collect::<Result<Vec<_>, _>>()?;
-        contenders.push(Contender::new(library.name(), move |_| round(&mut workers)));
+    /// Whether the releases have its store.
+    pub(crate) fn has_release(&self) -> bool {
+        self.store != MySql
     }
-    let figures = take_turns(part, &mut contenders)?;
-    let ours = figures.first().map_or(f64::NAN, |figures| median(figures));
-    let figures = libraries.iter().copied().zip(figures).collect();
-    let row = Row { part, store: server.endpoint().store, targets: targets.to_vec(), figures };
-    row.print(if part == "wake" { "ms" } else { "a second" });
-    row.save().map(|()| ours)
-}
 
-fn new_queue() -> String {
-    static QUEUES: AtomicU32 = AtomicU32::new(0);
-    format!("items-{}", QUEUES.fetch_add(1, Ordering::Relaxed))
-}
-
-fn items(workers: &mut [Process], concurrency: u32) -> Result<f64, Failure> {
-    // So that its rounds take about as long as those of the others.
-    let items = if workers[0].library == Library::Apalis { 4_000 } else { 20_000 };
-    rate(workers, concurrency, items, "")
-}
-
-fn items_with_keys(workers: &mut [Process], concurrency: u32) -> Result<f64, Failure> {
-    match workers[0].library {
-        Library::OursPlain => items(workers, concurrency),
-        Library::Graphile => rate(workers, concurrency, 3_000, &format!(" {KEYS}")),
-        _ => rate(workers, concurrency, 20_000, &format!(" {KEYS}")),
+    /// The target allows for noise.
+    pub(crate) fn with_release(&'static self) -> Result<(), Failure> {
+        let is_time = matches!(self.work, Lock | UnpinnedLock | Wake);
+        self.measure(&[(Released(&self.ours), if is_time { "<= 1.05" } else { ">= 0.95" })]).map(drop)
     }
-}
 
-/// The items in a second, from the first handler of any worker to the last. `keys` ends the command
-/// that adds them.
-fn rate(workers: &mut [Process], concurrency: u32, items: u32, keys: &str) -> Result<f64, Failure> {
-    let (queue, library) = (new_queue(), workers[0].library);
-    workers[0].order(&format!("fill {queue} {items}{keys}"))?;
-    workers.iter_mut().try_for_each(|worker| worker.send(&format!("work {queue} {concurrency}")))?;
-    let (mut calls, mut first, mut last) = (0.0, f64::INFINITY, 0.0_f64);
-    for worker in &mut *workers {
-        if let [own, from, until] = worker.numbers()?[..]
-            && own > 0.0
-        {
-            (calls, first, last) = (calls + own, first.min(from), last.max(until));
+    /// Each comparison has a new server, so that none depends on those before it.
+    fn measure(&self, peers: &[(Library, &'static str)]) -> Result<Row, Failure> {
+        let &Self { part, store, work, ours, .. } = self;
+        let server =
+            if work == UnpinnedLock { Server::start_unpinned(store)? } else { Server::start(store)? };
+        let libraries = Vec::from_iter([ours].into_iter().chain(peers.iter().map(|(peer, _)| *peer)));
+        let mut contenders = Vec::new();
+        for library in &libraries {
+            let start = |_| Process::start(*library, server.endpoint(), TTL);
+            let mut processes = (0..work.processes()).map(start).collect::<Result<Vec<_>, _>>()?;
+            warm_up(store, &mut processes[0])?;
+            contenders.push(Contender::new(library.name(), move |_| work.round(&mut processes)));
         }
+        let figures =
+            libraries.into_iter().zip(take_turns_for(work.rounds(), part, &mut contenders)?).collect();
+        let targets = peers.iter().copied().filter(|(_, target)| *target != NONE).collect();
+        let row = Row { part, store, targets, figures };
+        row.print(work.unit());
+        Ok(row)
     }
-    let [left] = workers[0].ask(&format!("left {queue}"))?;
-    if calls != f64::from(items) || left != 0.0 {
-        return Err(
-            format!("{} has handled {calls} of {items} items, and left {left}", library.name()).into()
-        );
-    }
-    Ok(calls / (last - first))
-}
-
-/// The milliseconds from the call that adds an item to the start of its handler.
-fn wake(workers: &mut [Process]) -> Result<f64, Failure> {
-    workers[0].send(&format!("wake {} {WAKES}", new_queue()))?;
-    Ok(median(&workers[0].numbers()?) * 1e3)
 }

@@ -11,19 +11,36 @@ use std::process::Command;
 use ha_conformance::figures::peers::Script;
 use ha_conformance::figures::{Failure, failed};
 
+use crate::TTL;
 use crate::library::{Library, Process};
 use crate::results::{Row, median};
-use crate::speed::Work;
-use crate::store::Server;
+use crate::store::{Server, Store};
+use crate::work::{DRAIN, Work, warm_up};
 
 const SYSTEM_CALLS: &str = "raw_syscalls:sys_enter";
 
 /// Wake-ups, packets, and the microseconds on a processor of the client and of the server.
 type Costs = [f64; 4];
 
-pub(crate) fn of(work: Work, server: &Server, processes: &mut [Process]) -> Result<(), Failure> {
-    let (part, rounds) = if work == Work::Items { ("item_counts", 1) } else { ("lock_counts", 3) };
-    let (store, server) = (server.endpoint().store, server.process_id()?);
+pub(crate) fn on(store: Store) -> Result<(), Failure> {
+    if matches!(store, Store::Etcd | Store::ZooKeeper | Store::Redis) {
+        of(Work::Lock, store, store.lock_libraries())?;
+    }
+    if store == Store::Redis {
+        of(Work::Many, store, &[Library::Ours, Library::Rslock])?;
+        of(DRAIN, store, &[Library::Ours, Library::OursStream, Library::BullMq, Library::Apalis])?;
+    }
+    Ok(())
+}
+
+fn of(work: Work, store: Store, libraries: &[Library]) -> Result<(), Failure> {
+    let (part, rounds) = match work {
+        Work::Drain { .. } => ("item_counts", 3),
+        Work::Many => ("many_counts", 9),
+        _ => ("lock_counts", 9),
+    };
+    let running = Server::start(store)?;
+    let server = running.process_id()?;
     let has_perf = perf().arg("true").output().is_ok_and(|output| output.status.success());
     if !has_perf {
         println!("no counts of system calls: `perf stat -e {SYSTEM_CALLS} true` fails; it needs root");
@@ -31,7 +48,9 @@ pub(crate) fn of(work: Work, server: &Server, processes: &mut [Process]) -> Resu
     println!("\n{part} on {}:", store.name());
     println!("  {:<8} system calls  wake-ups  packets  client µs  server µs", "");
     let mut row = Row { part, store, targets: Vec::new(), figures: Vec::new() };
-    for process in processes {
+    for library in libraries {
+        let process = &mut Process::start(*library, running.endpoint(), TTL)?;
+        warm_up(store, process)?;
         let round = |_| work.round_within(process, |process, command| costs(process, server, command));
         let costs: Vec<Costs> = (0..rounds).map(round).collect::<Result<_, _>>()?;
         let column = |index: usize| median(&costs.iter().map(|costs| costs[index]).collect::<Vec<_>>());
@@ -46,7 +65,10 @@ pub(crate) fn of(work: Work, server: &Server, processes: &mut [Process]) -> Resu
 
 /// The part `polls`: the server's time for a poll of a tracker. It includes the start and the end of
 /// the worker, in which ours writes each item twice.
-pub(crate) fn of_polls(server: &Server, processes: &mut [Process]) -> Result<(), Failure> {
+pub(crate) fn of_polls(libraries: &[Library]) -> Result<(), Failure> {
+    let server = Server::start(Store::Redis)?;
+    let start = |library: &Library| Process::start(*library, server.endpoint(), TTL);
+    let mut processes = libraries.iter().map(start).collect::<Result<Vec<_>, _>>()?;
     let mut figures: Vec<_> = processes.iter().map(|process| (process.library, Vec::new())).collect();
     for round in 0..9 {
         for (process, (_, figures)) in processes.iter_mut().zip(&mut figures) {

@@ -19,24 +19,31 @@
 //! | `left QUEUE` | asks the server | the number of items that are not completed |
 //! | `wake QUEUE ITEMS` | adds each item to an idle worker, from another client | the seconds until each handler began |
 
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
 use ha_conformance::figures::Failure;
 use ha_conformance::figures::peers::Script;
 
+use crate::folder;
 use crate::store::{Endpoint, Store};
-use crate::{folder, ours};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Library {
-    /// On PostgreSQL its runner prefetches, as graphile-worker does.
+    /// On a SQL database its runner prefetches, as graphile-worker does.
     Ours,
     /// Ours without prefetching, keys and crash detection.
     OursPlain,
+    /// Ours with `stream` and a task for each item, instead of a runner.
+    OursStream,
     /// Ours in Python, with asyncio.
     Hatk,
     HatkThreads,
+    /// Our driver for tooz.
+    HatkTooz,
+    /// One of ours, built from an earlier release.
+    Released(&'static Self),
     Go,
     Curator,
     RedisPy,
@@ -49,11 +56,13 @@ pub(crate) enum Library {
 }
 
 impl Library {
-    /// Also the name of the launcher that the xtask writes for a peer.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Ours => "ours",
             Self::OursPlain => "plain",
+            Self::OursStream => "stream",
+            Self::HatkTooz => "hatk-tooz",
+            Self::Released(_) => "release",
             Self::Hatk => "hatk",
             Self::HatkThreads => "threads",
             Self::Graphile => "graphile",
@@ -68,21 +77,35 @@ impl Library {
         }
     }
 
+    pub(crate) fn is_python(self) -> bool {
+        match self {
+            Self::Released(ours) => ours.is_python(),
+            _ => matches!(self, Self::Hatk | Self::HatkThreads | Self::HatkTooz | Self::RedisPy | Self::Tooz),
+        }
+    }
+
+    /// The script that the xtask has written to start it.
+    fn launcher(self) -> Result<PathBuf, Failure> {
+        Ok(match self {
+            Self::Released(ours) => folder()?.join("bin/release").join(ours.name()),
+            _ => folder()?.join("bin").join(self.name()),
+        })
+    }
+
     /// The address of a server, as this library writes it.
-    fn address(self, Endpoint { store, address, kubeconfig }: Endpoint<'_>) -> String {
+    fn address(self, endpoint: Endpoint<'_>) -> String {
+        let Endpoint { store, address, kubeconfig, .. } = endpoint;
         match (self, store) {
-            (Self::Ours | Self::OursPlain, Store::Etcd) => format!("etcd://{address}"),
-            (Self::Ours | Self::OursPlain, Store::ZooKeeper) => format!("zk://{address}"),
-            // Otherwise the first grants of a new namespace wait for one ttl.
-            (Self::Ours | Self::OursPlain, Store::Redis) => format!("redis://{address}?first_use=grant"),
-            (Self::Ours | Self::OursPlain, Store::Kubernetes) => {
-                format!("kubernetes://?first_use=grant&kubeconfig={}", kubeconfig.display())
+            (Self::Released(ours), _) => ours.address(endpoint),
+            (Self::Ours | Self::OursPlain | Self::OursStream | Self::Hatk | Self::HatkThreads, _) => {
+                endpoint.url()
             }
+            (Self::HatkTooz, _) => format!("ha+{}", endpoint.url()),
             (_, Store::Kubernetes) => kubeconfig.display().to_string(),
             (Self::Tooz, Store::Etcd) => format!("etcd3+http://{address}?api_version=v3"),
             (Self::Tooz, Store::ZooKeeper) => format!("zookeeper://{address}"),
             (_, Store::Redis) => format!("redis://{address}"),
-            (_, Store::Postgres) => format!("postgres://app@{address}/app"),
+            (_, Store::Postgres) => endpoint.url(),
             _ => address.to_string(),
         }
     }
@@ -116,15 +139,10 @@ impl Process {
         ttl: Duration,
     ) -> Result<Self, Failure> {
         let mut program = Command::new(words[0]);
-        program.args(&words[1..]);
-        if matches!(library, Library::Ours | Library::OursPlain) {
-            let prefetches = library == Library::Ours && endpoint.store == Store::Postgres;
-            program.arg(std::env::current_exe()?).args([ours::ROLE, if prefetches { "200" } else { "0" }]);
-        } else {
-            program.arg(folder()?.join("bin").join(library.name()));
-        }
+        program.args(&words[1..]).arg(library.launcher()?);
         program.args([library.address(endpoint), ttl.as_secs().to_string()]);
-        let mut process = Self { library, script: Script::start(&mut program)?, command: String::new() };
+        let script = endpoint.clients.start(|| Script::start(&mut program))?;
+        let mut process = Self { library, script, command: String::new() };
         process.order("connect")?;
         Ok(process)
     }

@@ -1,4 +1,7 @@
 //! Our side, as a service writes it: default options, under `#[tokio::main]`.
+//!
+//! The xtask builds this file as a program that depends only on the toolkit, so that no feature of the
+//! tests slows it down. It builds the same file with earlier releases.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
@@ -7,22 +10,33 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use ha::Coordinator;
 use ha::lock::{Mutex, MutexGuard};
 use ha::work_set::{Attempt, Item, OnDeadLetter, WorkSet};
-use ha_conformance::figures::{Failure, failed};
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinSet;
 
-/// The first argument that makes the benchmark's program run this side.
-pub(crate) const ROLE: &str = "as-ours";
+type Failure = Box<dyn std::error::Error + Send + Sync>;
 
+const RUNNER_ENDED: &str = "the runner has ended too early";
 /// A worker that has had no item for this long takes the queue for empty.
 const IDLE: Duration = Duration::from_millis(500);
 /// The time between the start of one item and the next addition.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Runs the [commands](crate::library) on the input.
+/// Runs the commands of `library.rs` on the input.
 #[tokio::main]
-pub(crate) async fn serve(url: &str, ttl: Duration, prefetch: usize) -> Result<(), Failure> {
-    let mut service = Service { url, ttl, prefetch, nodes: Vec::new(), held: None };
+async fn main() -> Result<(), Failure> {
+    let arguments = Vec::from_iter(std::env::args().skip(1));
+    let [library, url, ttl] = &arguments[..] else {
+        return Err("the arguments are `ours`, `plain` or `stream`, a URL, and a ttl in seconds".into());
+    };
+    let is_sql = url.starts_with("postgres:") || url.starts_with("mysql:");
+    let mut service = Service {
+        url,
+        ttl: Duration::from_secs(ttl.parse()?),
+        prefetch: if library == "ours" && is_sql { 200 } else { 0 },
+        streams: library == "stream",
+        nodes: Vec::new(),
+        held: None,
+    };
     for line in std::io::stdin().lines() {
         let answer = Box::pin(service.run(&line?)).await?;
         println!("{answer}");
@@ -34,6 +48,8 @@ struct Service<'a> {
     url: &'a str,
     ttl: Duration,
     prefetch: usize,
+    /// Whether `drain` uses a stream instead of a runner.
+    streams: bool,
     /// That of `connect`, and then those of `contend` or `wake`.
     nodes: Vec<Coordinator>,
     held: Option<MutexGuard>,
@@ -64,6 +80,9 @@ impl Service<'_> {
                 };
                 work.enable_keys(OnDeadLetter::Block).await?;
                 drop(work.add_all((0..items.parse()?).map(item)).await?);
+            }
+            ["drain", queue, items, concurrency] if self.streams => {
+                return timed(stream(&self.worker(queue)?, items.parse()?, concurrency.parse()?)).await;
             }
             ["drain", queue, items, concurrency] => {
                 return timed(drain(self.node()?, queue, items.parse()?, concurrency.parse()?)).await;
@@ -100,7 +119,7 @@ impl Service<'_> {
     }
 
     fn node(&self) -> Result<&Coordinator, Failure> {
-        self.nodes.first().ok_or_else(|| failed("run a command before `connect`"))
+        self.nodes.first().ok_or_else(|| "the first command has to be `connect`".into())
     }
 
     fn worker(&self, queue: &str) -> Result<WorkSet<u32>, Failure> {
@@ -117,6 +136,16 @@ impl Service<'_> {
         Ok(())
     }
 }
+
+/// Lets this file compile with a release that has no `WorkSet::keep`. Only the part `polls` calls it.
+#[allow(dead_code, clippy::allow_attributes, reason = "the method of a later release hides it")]
+trait Keep: Sized {
+    fn keep(self, _items: u32) -> Self {
+        self
+    }
+}
+
+impl<T> Keep for WorkSet<T> {}
 
 async fn timed(work: impl Future<Output = Result<u32, Failure>>) -> Result<String, Failure> {
     let started = Instant::now();
@@ -195,10 +224,23 @@ async fn drain(node: &Coordinator, queue: &str, items: u32, concurrency: usize) 
     tokio::select! {
         ended = work.run(concurrency, handler) => {
             ended?;
-            Err(failed("keep the runner going"))
+            Err(RUNNER_ENDED.into())
         }
         stats = drained => Ok(stats.map(|_| items)?),
     }
+}
+
+async fn stream(work: &WorkSet<u32>, items: u32, concurrency: usize) -> Result<u32, Failure> {
+    let (mut claims, mut tasks) = (work.stream(concurrency), JoinSet::new());
+    for _ in 0..items {
+        let claim = claims.next().await?;
+        tasks.spawn(async move { claim.complete(&()).await });
+        while let Some(completed) = tasks.try_join_next() {
+            drop(completed??);
+        }
+    }
+    tasks.join_all().await.into_iter().try_for_each(|completed| completed.map(drop))?;
+    Ok(items)
 }
 
 async fn work(worker: &WorkSet<u32>, concurrency: usize) -> Result<String, Failure> {
@@ -231,14 +273,14 @@ async fn wake(producer: &WorkSet<u32>, worker: &WorkSet<u32>, items: u32) -> Res
         for number in 0..items {
             let added = Instant::now();
             drop(producer.add(&number.to_string(), &number).await?);
-            let start = started.recv().await.ok_or_else(|| failed("keep the runner going"))?;
+            let start = started.recv().await.ok_or(RUNNER_ENDED)?;
             seconds.push((start - added).as_secs_f64().to_string());
             tokio::time::sleep(PAUSE).await;
         }
         Ok(seconds.join(" "))
     };
     tokio::select! {
-        ended = worker.run(24, handler) => Err(ended.map_or_else(Failure::from, |()| failed("keep the runner going"))),
+        ended = worker.run(24, handler) => Err(ended.map_or_else(Failure::from, |()| RUNNER_ENDED.into())),
         seconds = adding => seconds,
     }
 }

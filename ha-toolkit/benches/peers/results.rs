@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::Write;
 
 use ha_conformance::figures::Failure;
+use ha_conformance::figures::peers::ratio;
 use serde_json::json;
 
 use crate::folder;
@@ -14,7 +15,7 @@ use crate::store::Store;
 pub(crate) struct Row {
     pub(crate) part: &'static str,
     pub(crate) store: Store,
-    /// Peers, each with the target of the ratio of our median to its median.
+    /// Peers, each with the target of our ratio to it.
     pub(crate) targets: Vec<(Library, &'static str)>,
     /// Ours come first.
     pub(crate) figures: Vec<(Library, Vec<f64>)>,
@@ -35,8 +36,7 @@ impl Row {
         }
         let Some(((_, ours), peers)) = self.figures.split_first() else { return };
         for (peer, figures) in peers {
-            let (name, ratio) =
-                (format!("{store}_{part}_to_{}", peer.name()), median(ours) / median(figures));
+            let (name, ratio) = (format!("{store}_{part}_to_{}", peer.name()), ratio(ours, figures));
             match self.target(*peer) {
                 Some(target) => println!("figure {name} {ratio:.4} ratio target {target}"),
                 None => println!("{name}: {ratio:.2} ratio"),

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use ha::Coordinator;
 use ha::partition::Partition;
-use ha_conformance::figures::Failure;
 use ha_conformance::figures::peers::Script;
+use ha_conformance::figures::{Core, Failure};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
@@ -37,6 +37,7 @@ pub(crate) fn compare() -> Result<(), Failure> {
     let address = server.endpoint().address.to_string();
     let mut kazoo = Command::new(folder()?.join("bin/partitioner"));
     kazoo.args([address.clone(), MEMBERS.to_string(), PARTITIONS.to_string(), PAUSE.as_secs().to_string()]);
+    Core::Client.enter();
     let answer = Script::start(&mut kazoo)?.receive()?;
     let (starts, seconds) = answer.split_once(' ').ok_or("kazoo has given no figures")?;
     let results: [[f64; 2]; 2] = [roll_out(&format!("zk://{address}"))?, [starts.parse()?, seconds.parse()?]];

@@ -14,6 +14,7 @@ use crate::TTL;
 use crate::library::{Library, Process};
 use crate::results::Row;
 use crate::store::{Endpoint, Server, Store};
+use crate::work::warm_up;
 
 /// The shortest ttl that a ZooKeeper with default settings grants. Each round waits for it.
 const SHORT_TTL: Duration = Duration::from_secs(4);
@@ -25,11 +26,13 @@ const QUEUEING: Duration = Duration::from_millis(60);
 const POLLING: Duration = Duration::from_millis(100);
 
 /// The holder releases its lock and closes its client, as a service does on `SIGTERM`.
-pub(crate) fn after_stop(server: &Server, processes: Vec<Process>) -> Result<(), Failure> {
-    let libraries: Vec<Library> = processes.iter().map(|process| process.library).collect();
-    let (store, mut contenders) = (server.endpoint().store, Vec::new());
+pub(crate) fn after_stop(store: Store) -> Result<(), Failure> {
+    let (server, libraries) = (Server::start(store)?, store.lock_libraries());
+    let mut contenders = Vec::new();
     let polling = if store == Store::Kubernetes { TTL / 3 } else { POLLING };
-    for mut holder in processes {
+    for library in libraries {
+        let mut holder = Process::start(*library, server.endpoint(), TTL)?;
+        warm_up(store, &mut holder)?;
         let mut waiter = Process::start(holder.library, server.endpoint(), TTL)?;
         holder.order("acquire stopped")?;
         contenders.push(Contender::new(holder.library.name(), move |round| {
@@ -45,7 +48,7 @@ pub(crate) fn after_stop(server: &Server, processes: Vec<Process>) -> Result<(),
             Ok(millis)
         }));
     }
-    let figures = libraries.into_iter().zip(take_turns("stop", &mut contenders)?).collect();
+    let figures = libraries.iter().copied().zip(take_turns("stop", &mut contenders)?).collect();
     let row = Row { part: "stop", store, targets: vec![(Library::KubeLeaderElection, "<= 0.1")], figures };
     row.print("ms");
     row.save()

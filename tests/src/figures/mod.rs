@@ -3,8 +3,8 @@
 //!
 //! The benchmark of a backend implements [`Subject`] to connect, implements [`Raw`] for the
 //! baseline, and calls [`main`]. Each line `figure <name> <value> <unit> target <op> <target>` is
-//! one figure. The two sides run in alternating rounds, so that other load affects both. A ratio
-//! compares their medians.
+//! one figure. The server and the clients have a [`Core`] each. The two sides run in alternating
+//! rounds, so that other load affects both. A ratio compares their medians.
 //!
 //! | part | what it measures |
 //! |---|---|
@@ -21,6 +21,7 @@
 
 #![expect(clippy::print_stdout, reason = "figures are printed")]
 
+mod cores;
 mod expiry;
 mod failover;
 mod hand_over;
@@ -30,6 +31,7 @@ pub mod peers;
 mod processes;
 mod rescue;
 
+pub use cores::Core;
 pub use items::items_per_second;
 
 use std::process::ExitCode;
@@ -147,13 +149,14 @@ pub fn main<S: Subject, T>(start: impl FnOnce() -> Result<(T, String), Missing>)
     if let Some(ended) = processes::run_child::<S>() {
         return ended;
     }
-    let (_server, address) = match start() {
+    let (_server, address) = match Core::Server.start(start) {
         Ok(started) => started,
         Err(missing) => {
             println!("no figures of {}: {missing}", S::NAME);
             return ExitCode::SUCCESS;
         }
     };
+    Core::Client.enter();
     match measure::<S>(&address) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {

@@ -1,14 +1,15 @@
 //! Compares the toolkit with other libraries that do the same work on the same server.
 //!
-//! Single rounds differ by up to a factor of two. So the contenders take turns for nine rounds, and
-//! a ratio compares their medians. A peer in another language runs as a [`Script`].
+//! The speed of a virtual machine drifts within seconds. So the contenders take turns in short rounds,
+//! and a [`ratio`] compares each round with its neighbour. A peer in another language runs as a
+//! [`Script`].
 
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
 use super::{Failure, median};
 
-/// How many rounds count.
+/// How many rounds count, unless they are so short that more are needed.
 pub const ROUNDS: usize = 9;
 
 /// Runs the round with this number, and returns its figure.
@@ -48,8 +49,20 @@ impl std::fmt::Debug for Contender<'_> {
 /// # Errors
 /// The first failure of a round.
 pub fn take_turns(work: &str, contenders: &mut [Contender<'_>]) -> Result<Vec<Vec<f64>>, Failure> {
+    take_turns_for(ROUNDS, work, contenders)
+}
+
+/// Like [`take_turns`], with this many `rounds` that count.
+///
+/// # Errors
+/// The first failure of a round.
+pub fn take_turns_for(
+    rounds: usize,
+    work: &str,
+    contenders: &mut [Contender<'_>],
+) -> Result<Vec<Vec<f64>>, Failure> {
     let mut figures = vec![Vec::new(); contenders.len()];
-    for round in 0..=ROUNDS {
+    for round in 0..=rounds {
         for turn in 0..contenders.len() {
             let index = (round + turn) % contenders.len();
             let contender = &mut contenders[index];
@@ -59,6 +72,12 @@ pub fn take_turns(work: &str, contenders: &mut [Contender<'_>]) -> Result<Vec<Ve
         }
     }
     Ok(figures)
+}
+
+/// The median of the ratios of `ours` to `theirs`, round by round.
+#[must_use]
+pub fn ratio(ours: &[f64], theirs: &[f64]) -> f64 {
+    median(ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs).collect())
 }
 
 /// Lets `peer` and `ours` [take turns](take_turns). Prints their medians in `unit`, and the ratios.
@@ -76,9 +95,9 @@ pub fn compare<'a>(
     for (Contender { name, .. }, figures) in all.iter().zip(&figures) {
         println!("{work}, {name}: median {:.0} {unit} of {figures:.0?}", median(figures.clone()));
     }
-    let (peer, baseline) = (all.remove(0), median(figures.remove(0)));
+    let (peer, baseline) = (all.remove(0), figures.remove(0));
     for (Contender { name, target, .. }, figures) in all.into_iter().zip(figures) {
-        let (name, ratio) = (format!("{work}_{name}_to_{}", peer.name), median(figures) / baseline);
+        let (name, ratio) = (format!("{work}_{name}_to_{}", peer.name), ratio(&figures, &baseline));
         match target {
             Some(target) => println!("figure {name} {ratio:.2} ratio target {target}"),
             None => println!("{name}: {ratio:.2} ratio"),

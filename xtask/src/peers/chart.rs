@@ -43,7 +43,7 @@ pub(super) fn draw(results: &Results) -> Result<String, Failure> {
     for (part, title) in WORKS {
         chart.y += 12;
         chart.add_line("work", title);
-        for row in results.rows(part)? {
+        for row in results.rows(part)?.into_iter().filter(|row| !row.peers.is_empty()) {
             chart.add_row(&row, part == "lock");
         }
     }

@@ -4,6 +4,7 @@
 //! only with our code.
 
 mod chart;
+mod ours;
 mod report;
 mod results;
 
@@ -16,12 +17,23 @@ use std::process::Command;
 
 use crate::failure::Failure;
 use crate::python::Environment;
+use crate::released::Release;
 use crate::workspace::Workspace;
 use crate::{command, hatk, javascript, setup};
 
 const SOURCES: &str = "ha-toolkit/benches/peers/libraries";
 
-const STORES: [&str; 5] = ["etcd", "zk", "redis", "postgres", "kubernetes"];
+/// The stores, each with the programs of its server.
+const STORES: [(&str, &[&str]); 6] = [
+    ("etcd", &["etcd-3.5"]),
+    ("zk", &["zookeeper"]),
+    ("redis", &["redis-server"]),
+    ("postgres", &["postgres-15"]),
+    ("mysql", &["mariadb", "mariadbd"]),
+    ("kubernetes", &["etcd-3.5", "kube-apiserver", "kubectl"]),
+];
+/// The parts that need the Python package.
+const PYTHON_PARTS: [&str; 3] = ["tooz", "tasks", "threads"];
 
 pub(crate) const NPM: [&str; 3] = ["bullmq@6.9.0", "graphile-worker@0.17.3", "ioredis@6.2.0"];
 /// The test requirements of `hatk` pin these packages and all their dependencies.
@@ -75,48 +87,60 @@ const ARCHIVES: &[&str] = &[
 ];
 
 /// The folder of the launchers, the builds and the results.
-fn folder(workspace: &Workspace) -> PathBuf {
+pub(crate) fn folder(workspace: &Workspace) -> PathBuf {
     workspace.target().join("peers")
 }
 
-/// Prepares the servers and the peers for the benchmark arguments `words`. Returns the folder for
-/// `HA_BENCH_PEERS`.
-pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<PathBuf, Failure> {
-    let peers = Peers { workspace, sources: workspace.root().join(SOURCES), folder: folder(workspace) };
-    if words == ["redis", "polls"] {
-        setup::fetch(workspace, &["redis-server"])?;
-        peers.javascript()?;
-        return Ok(peers.folder);
+/// Prepares the servers, our side and the peers for the benchmark arguments `words`.
+pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<(), Failure> {
+    let (peers, stores) = (Peers::new(workspace), fetch_servers(workspace, words)?);
+    let has = |store| stores.contains(&store);
+    peers.ours(None, &stores, needs_hatk(words))?;
+    if has("etcd") {
+        peers.go()?;
     }
-    if words == ["zk", "rollout"] {
-        setup::fetch(workspace, &["zookeeper"])?;
+    if has("zk") {
+        peers.java().map_err(Failure::because("build the peer in Java, which needs a JDK 17 or later"))?;
+    }
+    if has("etcd") || has("zk") || has("redis") {
         peers.python()?;
-        return Ok(peers.folder);
     }
-    if has_kubernetes(words) {
-        setup::fetch(workspace, &["etcd-3.5", "kube-apiserver", "kubectl"])?;
+    if has("redis") || has("postgres") {
+        peers.javascript()?;
+        peers.rust("others", &["rslock", "apalis"])?;
+    }
+    if has("kubernetes") {
         peers.rust("kubernetes", &["kube-leader-election"])?;
     }
-    let stores: Vec<&str> = STORES.into_iter().filter(|store| words.contains(store)).collect();
-    if stores == ["kubernetes"] {
-        return Ok(peers.folder);
-    }
-    setup::fetch(workspace, &["postgres-15"])?;
-    if stores != ["postgres"] {
-        setup::fetch(workspace, &["etcd-3.5", "redis-server", "zookeeper"])?;
-        peers.go()?;
-        peers.java().map_err(Failure::because("build the peer in Java, which needs a JDK 17 or later"))?;
-        peers.python()?;
-    }
-    peers.javascript()?;
-    peers.hatk()?;
-    peers.rust("others", &["rslock", "apalis"])?;
-    Ok(peers.folder)
+    Ok(())
 }
 
-/// Whether the arguments `words` select Kubernetes. Naming no store selects all stores.
-pub(crate) fn has_kubernetes(words: &[&str]) -> bool {
-    words.contains(&"kubernetes") || !STORES.iter().any(|store| words.contains(store))
+/// Prepares the servers, and our side from both the working tree and `release`.
+pub(crate) fn prepare_release(
+    workspace: &Workspace,
+    release: Release,
+    words: &[&str],
+) -> Result<(), Failure> {
+    fetch_servers(workspace, words)?;
+    let peers = Peers::new(workspace);
+    [None, Some(release)].into_iter().try_for_each(|version| peers.ours(version, &[], needs_hatk(words)))
+}
+
+/// Returns the stores that `words` select. Naming no store selects all.
+fn fetch_servers(workspace: &Workspace, words: &[&str]) -> Result<Vec<&'static str>, Failure> {
+    let names_none = !words.iter().any(|word| is_store(word));
+    let chosen = Vec::from_iter(STORES.into_iter().filter(|(store, _)| names_none || words.contains(store)));
+    chosen.iter().try_for_each(|(_, programs)| setup::fetch(workspace, programs))?;
+    Ok(chosen.into_iter().map(|(store, _)| store).collect())
+}
+
+/// Naming no part selects all.
+fn needs_hatk(words: &[&str]) -> bool {
+    words.iter().all(|word| is_store(word)) || words.iter().any(|word| PYTHON_PARTS.contains(word))
+}
+
+fn is_store(word: &str) -> bool {
+    STORES.iter().any(|(store, _)| *store == word)
 }
 
 struct Peers<'a> {
@@ -125,7 +149,41 @@ struct Peers<'a> {
     folder: PathBuf,
 }
 
-impl Peers<'_> {
+impl<'a> Peers<'a> {
+    fn new(workspace: &'a Workspace) -> Self {
+        Self { workspace, sources: workspace.root().join(SOURCES), folder: folder(workspace) }
+    }
+
+    /// Builds our side from a `release`, or else from the working tree.
+    fn ours(&self, release: Option<Release>, stores: &[&str], with_hatk: bool) -> Result<(), Failure> {
+        let (tree, name, prefix) = match release {
+            Some(release) => {
+                (release.sources(self.workspace)?, format!("ours-{}", release.commit), "release/")
+            }
+            None => (self.workspace.root().to_owned(), "ours".to_owned(), ""),
+        };
+        let program = ours::build(self.workspace, &tree, &name, stores)?;
+        for library in ["ours", "plain", "stream"] {
+            self.add_launcher(&format!("{prefix}{library}"), &[&program, &library])?;
+        }
+        if !with_hatk {
+            return Ok(());
+        }
+        let site = match release {
+            Some(_) => hatk::release_of(self.workspace, &tree)?,
+            None => hatk::release(self.workspace)?,
+        };
+        let (path, python) = (format!("PYTHONPATH={}", site.display()), self.python()?);
+        let (worker, locks) =
+            (self.workspace.root().join(hatk::FOLDER).join("benches/peer.py"), self.sources.join("locks.py"));
+        for (library, script, mode) in
+            [("hatk", &worker, "tasks"), ("threads", &worker, "threads"), ("hatk-tooz", &locks, "tooz")]
+        {
+            self.add_launcher(&format!("{prefix}{library}"), &[&"env", &path, &python, script, &mode])?;
+        }
+        Ok(())
+    }
+
     fn go(&self) -> Result<(), Failure> {
         let root = setup::unpack(self.workspace, "go", DEBIAN, GO, &[])?;
         let tool = |name: &str| {
@@ -159,24 +217,18 @@ impl Peers<'_> {
         self.add_launcher("curator", &[&"java", &"-cp", &path, &"Curator"])
     }
 
-    fn python(&self) -> Result<(), Failure> {
+    /// Returns the interpreter that has the peers.
+    fn python(&self) -> Result<PathBuf, Failure> {
         let environment = Environment::create(Path::new("python3"), self.folder.join("python"))?;
         let pins = self.workspace.root().join(hatk::FOLDER).join("tests/requirements.txt");
         command::run(environment.pip().arg("--constraint").arg(pins).args(PYPI))?;
-        let (python, script) = (environment.tool("python"), self.sources.join("locks.py"));
-        self.add_launcher("partitioner", &[&python.get_program(), &self.sources.join("partitioner.py")])?;
-        // With `-E`, no environment variable can stop Python from caching its compiled modules.
-        ["redis-py", "tooz"]
-            .iter()
-            .try_for_each(|name| self.add_launcher(name, &[&python.get_program(), &"-E", &script, name]))
-    }
-
-    fn hatk(&self) -> Result<(), Failure> {
-        let path = format!("PYTHONPATH={}", hatk::release(self.workspace)?.display());
-        let script = self.workspace.root().join(hatk::FOLDER).join("benches/peer.py");
-        [("hatk", "tasks"), ("threads", "threads")]
-            .iter()
-            .try_for_each(|(name, mode)| self.add_launcher(name, &[&"env", &path, &"python3", &script, mode]))
+        let python = PathBuf::from(environment.tool("python").get_program());
+        self.add_launcher("partitioner", &[&python, &self.sources.join("partitioner.py")])?;
+        for name in ["redis-py", "tooz"] {
+            // With `-E`, no environment variable can stop Python from caching its compiled modules.
+            self.add_launcher(name, &[&python, &"-E", &self.sources.join("locks.py"), &name])?;
+        }
+        Ok(python)
     }
 
     fn javascript(&self) -> Result<(), Failure> {

@@ -6,38 +6,59 @@ use std::fs;
 use std::path::Path;
 
 use super::chart;
-use super::results::{Results, Row, Series, rounded};
+use super::results::{PLAIN, Results, Row, STORES, Series, quartiles, rounded};
 use crate::failure::Failure;
 use crate::workspace::Workspace;
 
 const PAGE: &str = "docs/performance.md";
 const CHART: &str = "docs/performance.svg";
 const README: &str = "README.md";
+const METHOD: &str = "ha-toolkit/benches/README.md";
 
-/// The parts of the table of speeds, each with the heading of its rows.
-const WORKS: [(&str, &str); 4] = [
-    ("lock", "one lock and release, µs"),
-    ("many", "64 locks at once, pairs a second"),
-    ("contended", "hand-overs among 16, a second"),
-    ("items", "items, 100 at once, a second"),
+/// The parts of a table of comparisons, each with the heading of its rows.
+type Works = &'static [(&'static str, &'static str)];
+
+const LOCKS: Works = &[
+    ("lock", "one lock in a loop"),
+    ("unpinned", "one lock, cores not pinned"),
+    ("many", "64 locks at once"),
+    ("contended", "hand-overs among 16 clients"),
 ];
+const ITEMS: Works =
+    &[("items", "100 handlers"), ("stream", "100 tasks on a `stream`"), ("keys", "1,000 keys")];
+const PYTHON: Works = &[
+    ("tooz", "one lock through tooz"),
+    ("hatk_threads", "items, 8 threads"),
+    ("hatk_asyncio", "items, 10 tasks"),
+    ("threads", "items, 24 threads"),
+    ("tasks", "items, 24 tasks"),
+];
+/// The parts whose figures are times, not rates.
+const TIMES: [&str; 3] = ["lock", "unpinned", "tooz"];
 
 pub(crate) fn write(workspace: &Workspace) -> Result<(), Failure> {
     let results = Results::parse(&read(&super::folder(workspace).join("results.jsonl"))?)?;
-    let mut page = read(&workspace.root().join(PAGE))?;
-    for (name, block) in [
-        ("speed", speed(&results)?),
-        ("take-over", takeover(&results)?),
-        ("lock counts", counts(&results.rows("lock_counts")?)),
-        ("item counts", counts(&results.rows("item_counts")?)),
-    ] {
-        page = with_block(&page, name, &block)?;
+    let files = [
+        (PAGE, "machine", machine(&results)?),
+        (PAGE, "locks", comparisons(&results, LOCKS)?),
+        (PAGE, "items", comparisons(&results, ITEMS)?),
+        (PAGE, "python", comparisons(&results, PYTHON)?),
+        (PAGE, "failover", failover(&results)?),
+        (PAGE, "capacity", capacity(&results)?),
+        (METHOD, "lock counts", counts(&results.rows("lock_counts")?)),
+        (METHOD, "many counts", counts(&results.rows("many_counts")?)),
+        (METHOD, "item counts", counts(&results.rows("item_counts")?)),
+        (README, "headlines", headlines(&results)?),
+        (README, "failover", failover_on_etcd(&results)?),
+    ];
+    let write = |file: &str, text: String| {
+        fs::write(workspace.root().join(file), text).map_err(Failure::because(format!("write {file}")))
+    };
+    for (file, name, block) in files {
+        write(file, with_block(&read(&workspace.root().join(file))?, name, &block)?)?;
     }
-    let readme = with_block(&read(&workspace.root().join(README))?, "headlines", &headlines(&results)?)?;
-    for (file, text) in [(PAGE, page), (CHART, chart::draw(&results)?), (README, readme)] {
-        fs::write(workspace.root().join(file), text).map_err(Failure::because(format!("write {file}")))?;
-        println!("wrote {file}");
-    }
+    write(CHART, chart::draw(&results)?)?;
+    println!("wrote {PAGE}, {CHART}, {METHOD} and {README}");
     Ok(())
 }
 
@@ -53,37 +74,81 @@ fn with_block(page: &str, name: &str, block: &str) -> Result<String, Failure> {
     Ok(format!("{before}{begin}\n{block}\n{end}{after}"))
 }
 
-fn speed(results: &Results) -> Result<String, Failure> {
+fn machine(results: &Results) -> Result<String, Failure> {
+    let compared = [LOCKS, ITEMS, PYTHON].concat().into_iter().map(|(part, _)| results.rows(part));
+    let rows = compared.collect::<Result<Vec<_>, _>>()?;
+    let runs = rows.iter().flatten().map(|row| row.ours.runs.len()).min().unwrap_or_default();
+    let cores = read(Path::new("/proc/cpuinfo"))?;
+    let models =
+        Vec::from_iter(cores.lines().filter_map(|line| line.strip_prefix("model name")?.split_once(": ")));
+    let model = models.first().map_or("an unknown processor", |(_, model)| model);
+    Ok(format!("The machine has {} cores of {model}. Runs of each comparison: {runs}.\n", models.len()))
+}
+
+/// How many times as fast as the `peer` we were in the slowest, the middle and the fastest run.
+fn lead(part: &str, ours: &Series, peer: &Series) -> [f64; 3] {
+    quartiles(if TIMES.contains(&part) { peer.ratios_to(ours) } else { ours.ratios_to(peer) })
+}
+
+fn comparisons(results: &Results, works: Works) -> Result<String, Failure> {
     let mut lines = Vec::new();
-    for (part, heading) in WORKS {
-        let mut heading = Some(heading);
+    for (part, heading) in works {
+        let mut heading = Some(*heading);
         for row in results.rows(part)? {
-            let mut own = Some([row.store.to_owned(), with_spread(&row.ours, 1.0)]);
+            let mut store = Some(row.store);
             for peer in &row.peers {
-                let ratios = row.ours.ratios_to(peer);
-                let ratios = ratios.into_iter().map(rounded).collect::<Vec<_>>().join(", ");
-                let (work, [store, ours]) =
-                    (heading.take().unwrap_or_default(), own.take().unwrap_or_default());
-                let (name, theirs) = (&peer.library, with_spread(peer, 1.0));
-                lines.push(format!("{work} | {store} | {ours} | {name} | {theirs} | {ratios}"));
+                let [low, middle, high] = lead(part, &row.ours, peer);
+                let mark = if middle < 1.0 { "**" } else { "" };
+                let [work, store] = [heading.take(), store.take()].map(Option::unwrap_or_default);
+                let [low, middle, high] = [low, middle, high].map(rounded);
+                lines.push(format!(
+                    "{work} | {store} | {} | {mark}{middle}{mark} | {low}–{high}",
+                    peer.library
+                ));
             }
         }
     }
-    Ok(table("work | store | this toolkit | peer | its figure | our ratio in each run", &lines))
+    Ok(table("work | store | compared with | times as fast | range", &lines))
 }
 
-fn takeover(results: &Results) -> Result<String, Failure> {
-    let (mut lines, killed) = (Vec::new(), results.rows("kill")?);
-    for row in results.rows("stop")? {
-        let (mut store, killed) = (Some(row.store), killed.iter().find(|it| it.store == row.store));
-        for series in row.all() {
-            let killed = killed.and_then(|row| row.all().find(|it| it.library == series.library));
-            let (stop, kill) = (with_spread(series, 1.0), killed.map(|it| with_spread(it, 1e-3)));
-            let (store, kill) = (store.take().unwrap_or_default(), kill.unwrap_or_default());
-            lines.push(format!("{store} | {} | {stop} | {kill}", series.library));
-        }
+fn failover(results: &Results) -> Result<String, Failure> {
+    let (mut lines, crashes) = (Vec::new(), results.rows("crash")?);
+    for stop in results.rows("stop")? {
+        let Some(crash) = crashes.iter().find(|it| it.store == stop.store) else { continue };
+        let best =
+            |row| best_peer(row).map_or("–".to_owned(), |it| format!("{}: {}", it.library, time(it)));
+        let lost = crash.peers.iter().find(|it| it.library == PLAIN).map(time).unwrap_or_default();
+        let cells = [time(&stop.ours), best(&stop), time(&crash.ours), lost, best(crash)];
+        lines.push(format!("{} | {}", stop.store, cells.join(" | ")));
     }
-    Ok(table("store | library | after a planned stop, ms | after `kill -9`, s", &lines))
+    Ok(table(
+        "store | planned stop | … of the fastest peer | crash, with detection | lost host | … of the fastest peer",
+        &lines,
+    ))
+}
+
+/// The other library with the shortest time.
+fn best_peer(row: &Row) -> Option<&Series> {
+    row.peers.iter().filter(|it| it.library != PLAIN).min_by(|a, b| a.median().total_cmp(&b.median()))
+}
+
+/// The median of a series of milliseconds.
+fn time(series: &Series) -> String {
+    match series.median() {
+        millis @ ..10.0 => format!("{millis:.1} ms"),
+        millis @ ..1_000.0 => format!("{millis:.0} ms"),
+        millis => format!("{:.1} s", millis / 1e3),
+    }
+}
+
+fn capacity(results: &Results) -> Result<String, Failure> {
+    let parts = [results.rows("lock")?, results.rows("many")?, results.rows("items")?];
+    let line = |store: &str| {
+        let figure = |rows: &Vec<Row>| Some(rounded(rows.iter().find(|it| it.store == store)?.ours.median()));
+        Some(format!("{store} | {}", parts.iter().map(figure).collect::<Option<Vec<_>>>()?.join(" | ")))
+    };
+    let lines = Vec::from_iter(STORES.iter().filter_map(|(_, store)| line(store)));
+    Ok(table("store | one lock and release, µs | locks a second, 64 at once | items a second", &lines))
 }
 
 fn counts(rows: &[Row]) -> String {
@@ -100,23 +165,40 @@ fn counts(rows: &[Row]) -> String {
 
 fn headlines(results: &Results) -> Result<String, Failure> {
     let mut lines = Vec::new();
-    for (part, work, unit) in [
-        ("lock", "one lock and release", "µs"),
-        ("contended", "hand-overs of a lock among 16 clients", "a second"),
-        ("items", "items of a queue, claimed and completed by one worker", "a second"),
+    for (part, store, work) in [
+        ("contended", "etcd", "hand-overs of a lock among 16 clients"),
+        ("many", "ZooKeeper", "64 locks at once"),
+        ("items", "Redis", "items of a queue, by one worker"),
+        ("many", "Redis", "64 locks at once"),
     ] {
-        let Some(row) = results.rows(part)?.into_iter().next() else { continue };
-        let figure = |series: &Series| format!("{} {unit}", rounded(series.median()));
-        let peers: Vec<_> =
-            row.peers.iter().map(|peer| format!("{}: {}", peer.library, figure(peer))).collect();
-        lines.push(format!("{work}, on {} | **{}** | {}", row.store, figure(&row.ours), peers.join("; ")));
+        let row = row_on(results, part, store)?;
+        let Some(peer) = row.peers.first() else { continue };
+        let [_, lead, _] = lead(part, &row.ours, peer);
+        lines.push(format!("{work}, on {store} | {} | {}", peer.library, rounded(lead)));
     }
-    Ok(table("work | this toolkit | other libraries, on the same server", &lines))
+    Ok(table("work | compared with | times as fast; below 1 is slower", &lines))
 }
 
-fn with_spread(series: &Series, scale: f64) -> String {
-    let [low, median, high] = series.quartiles().map(|figure| rounded(figure * scale));
-    format!("{median} ({low}–{high})")
+fn failover_on_etcd(results: &Results) -> Result<String, Failure> {
+    let row = row_on(results, "crash", "etcd")?;
+    let best = best_peer(&row).map(time).unwrap_or_default();
+    let lost = row.peers.iter().find(|it| it.library == PLAIN).map(time).unwrap_or_default();
+    let lines = [
+        format!(
+            "a process crashes, with [`HA_CRASH_DETECTION=true`](docs/operating/crashes.md) and a neighbour on \
+             its host | {} | {best}",
+            time(&row.ours)
+        ),
+        format!("a host is lost, or a process crashes without that setting | {lost} | {best}"),
+    ];
+    let heading =
+        "time until another node has the lock, on etcd, with a ttl of 10 s | this toolkit | the fastest peer";
+    Ok(table(heading, &lines))
+}
+
+fn row_on(results: &Results, part: &str, store: &str) -> Result<Row, Failure> {
+    let row = results.rows(part)?.into_iter().find(|it| it.store == store);
+    row.ok_or_else(|| Failure::new(format!("no run has measured `{part}` on {store}")))
 }
 
 fn table(heading: &str, lines: &[String]) -> String {
@@ -126,7 +208,19 @@ fn table(heading: &str, lines: &[String]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::super::results::tests::line;
     use super::*;
+
+    #[test]
+    fn a_longer_time_and_a_lower_rate_are_both_marked_as_a_loss() {
+        let runs = |part| [4.0, 5.0, 8.0].map(|ours| line(part, &[ours], &[2.0])).concat();
+        let results =
+            Results::parse(&(runs("lock") + &runs("many") + &line("items", &[1.0], &[2.0]))).unwrap();
+        let table =
+            comparisons(&results, &[("lock", "time"), ("many", "rate"), ("items", "low rate")]).unwrap();
+        let cells = Vec::from_iter(table.lines().skip(2).filter_map(|line| line.split("client | ").nth(1)));
+        assert_eq!(cells, ["**0.40** | 0.25–0.50 |", "2.50 | 2.00–4.00 |", "**0.50** | 0.50–0.50 |"]);
+    }
 
     #[test]
     fn a_block_replaces_only_what_stands_between_its_marks() {

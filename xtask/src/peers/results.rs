@@ -6,9 +6,28 @@ use crate::failure::Failure;
 
 /// How many runs a report uses: the latest ones of each part on each store.
 const RUNS: usize = 3;
-const STORES: [(&str, &str); 3] = [("etcd", "etcd"), ("zk", "ZooKeeper"), ("redis", "Redis")];
-const LIBRARIES: [(&str, &str); 4] =
-    [("ours", "this toolkit"), ("go", "etcd's Go client"), ("curator", "Curator"), ("bullmq", "BullMQ")];
+pub(super) const STORES: [(&str, &str); 6] = [
+    ("etcd", "etcd"),
+    ("zk", "ZooKeeper"),
+    ("redis", "Redis"),
+    ("postgres", "PostgreSQL"),
+    ("mysql", "MariaDB"),
+    ("kubernetes", "Kubernetes"),
+];
+const LIBRARIES: [(&str, &str); 10] = [
+    ("ours", "this toolkit"),
+    ("plain", PLAIN),
+    ("stream", "this toolkit, by `stream`"),
+    ("go", "etcd's Go client"),
+    ("curator", "Curator"),
+    ("bullmq", "BullMQ"),
+    ("graphile", "graphile-worker"),
+    ("dramatiq", "Dramatiq"),
+    ("celery", "Celery"),
+    ("tooz", "tooz's own driver"),
+];
+/// Ours without the option that a part measures. Only the row of keys shows this name.
+pub(super) const PLAIN: &str = "this toolkit without keys";
 
 #[derive(Debug)]
 pub(super) struct Results(Vec<Value>);
@@ -82,12 +101,14 @@ impl Series {
         self.quartiles()[1]
     }
 
-    /// The ratio of this median to that of a `peer`, in each run.
+    /// For each run, the median of the ratios of its rounds to those of a `peer`.
     pub(super) fn ratios_to(&self, peer: &Self) -> Vec<f64> {
-        let median = |run: &Vec<f64>| quartiles(run.clone())[1];
+        let ratio = |(ours, theirs): (&Vec<f64>, &Vec<f64>)| {
+            quartiles(ours.iter().zip(theirs).map(|(ours, theirs)| ours / theirs).collect())[1]
+        };
         // Both lists end with the same run. A new peer lacks the earlier runs.
         let ours = &self.runs[self.runs.len().saturating_sub(peer.runs.len())..];
-        ours.iter().zip(&peer.runs).map(|(ours, theirs)| median(ours) / median(theirs)).collect()
+        ours.iter().zip(&peer.runs).map(ratio).collect()
     }
 
     /// For counts, where a run has one figure of each kind: the median of the kind at `index`.
@@ -96,7 +117,7 @@ impl Series {
     }
 }
 
-fn quartiles(mut figures: Vec<f64>) -> [f64; 3] {
+pub(super) fn quartiles(mut figures: Vec<f64>) -> [f64; 3] {
     figures.retain(|figure| figure.is_finite());
     figures.sort_by(f64::total_cmp);
     [1, 2, 3].map(|quarter| figures.get(figures.len() * quarter / 4).copied().unwrap_or(f64::NAN))
@@ -146,6 +167,14 @@ pub(super) mod tests {
         let rows = Results::parse(&text).unwrap().rows("many").unwrap();
         assert_eq!(rows[0].ours.ratios_to(&rows[0].peers[0]), [1.0, 2.0, 3.0]);
         assert_eq!(rows[0].ours.median(), 4.0);
+    }
+
+    #[test]
+    fn a_round_is_compared_with_its_neighbour() {
+        // The machine has slowed down between our second round and that of the peer.
+        let rows =
+            Results::parse(&line("many", &[8.0, 8.0, 2.0], &[4.0, 1.0, 1.0])).unwrap().rows("many").unwrap();
+        assert_eq!(rows[0].ours.ratios_to(&rows[0].peers[0]), [2.0]);
     }
 
     #[test]

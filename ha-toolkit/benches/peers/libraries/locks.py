@@ -77,9 +77,11 @@ class Tooz:
         self.coordinator.stop()
 
 
-def pairs(lock: Lock, millis: int) -> str:
+def pairs(client: Client, millis: int) -> str:
+    """Each pair has a new lock object, as services make them."""
     count, started = 0, time.perf_counter()
     while (seconds := time.perf_counter() - started) < millis / 1000:
+        lock = client.lock("lock-0")
         lock.acquire()
         lock.release()
         count += 1
@@ -94,7 +96,7 @@ def main(library: str, url: str, ttl: str) -> None:
             case ["connect"]:
                 client = Tooz(url, int(ttl)) if library == "tooz" else RedisPy(url, int(ttl))
             case ["locks", "1", millis]:
-                answer = pairs(client.lock("lock-0"), int(millis))
+                answer = pairs(client, int(millis))
             case ["acquire", name]:
                 client.hold(name)
             case ["stop"]:
