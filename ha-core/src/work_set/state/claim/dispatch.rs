@@ -1,6 +1,6 @@
 //! Wakes only as many idle workers as the ready items need. This exists only for speed.
 //!
-//! With it, one item costs 14 requests among 200 idle workers on etcd (`docs/performance.md`). The same
+//! With it, one item costs 14 requests among 200 idle workers on etcd (`bench fleet items`). The same
 //! fleet without it was not measured.
 //!
 //! In a small fleet, each waiting worker watches `ready`. In a larger one, a few workers volunteer
