@@ -37,10 +37,17 @@ const OF_9DB3A6D2: Dump = Dump::new(
     include_str!("../../../tests/released/9db3a6d2/etcd.txt"),
     include_str!("../../../tests/released/9db3a6d2/etcd.entries"),
 );
+const OF_22CDA738: Dump = Dump::new(
+    include_str!("../../../tests/released/22cda738/etcd.txt"),
+    include_str!("../../../tests/released/22cda738/etcd.entries"),
+);
 const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/etcd.txt");
 const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/etcd.txt");
+const SOURCES_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/sources/etcd.txt");
+const TARGETS_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/targets/etcd.txt");
 
-const DUMPS: [Dump; 6] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2];
+const DUMPS: [Dump; 7] =
+    [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2, OF_22CDA738];
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
@@ -55,8 +62,16 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_9DB3A6D2)
     }),
+    ("released::what_processes_of_22cda738_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_22CDA738)
+    }),
     ("released::the_dump_of_each_release_moves_whole", || DUMPS.into_iter().for_each(moves_whole)),
-    ("released::each_move_of_9db3a6d2_continues", moves_continue),
+    ("released::each_move_of_9db3a6d2_continues", || {
+        moves_continue([SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2])
+    }),
+    ("released::each_move_of_22cda738_continues", || {
+        moves_continue([SOURCES_OF_22CDA738, TARGETS_OF_22CDA738])
+    }),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
     ("released::a_namespace_in_each_state_of_a_move_can_be_dumped", dump_moves),
 ];
@@ -80,10 +95,10 @@ fn moves_whole(dump: Dump) {
     });
 }
 
-fn moves_continue() {
+fn moves_continue(dumps: [&'static str; 2]) {
     let [sources, targets] = [start(Etcd::builder()), start(Etcd::builder())];
     runtime().block_on(async {
-        tokio::join!(load(&sources, SOURCES_OF_9DB3A6D2), load(&targets, TARGETS_OF_9DB3A6D2));
+        tokio::join!(load(&sources, dumps[0]), load(&targets, dumps[1]));
         Moves::new(&|| connect(&url(&sources)), &|| connect(&url(&targets))).judge().await;
     });
 }

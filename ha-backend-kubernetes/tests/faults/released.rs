@@ -34,15 +34,23 @@ const OF_9DB3A6D2: Dump = Dump::new(
     include_str!("../../../tests/released/9db3a6d2/kubernetes.txt"),
     include_str!("../../../tests/released/9db3a6d2/kubernetes.entries"),
 );
+const OF_22CDA738: Dump = Dump::new(
+    include_str!("../../../tests/released/22cda738/kubernetes.txt"),
+    include_str!("../../../tests/released/22cda738/kubernetes.entries"),
+);
 const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/kubernetes.txt");
 const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/kubernetes.txt");
+const SOURCES_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/sources/kubernetes.txt");
+const TARGETS_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/targets/kubernetes.txt");
 
 pub(crate) const TESTS: &[Shared] = ha_conformance::tests!("released":
     what_processes_of_7421d15f_held_stays_held_until_they_are_gone,
     what_processes_of_43b8afe9_held_stays_held_until_they_are_gone,
     what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone,
+    what_processes_of_22cda738_held_stays_held_until_they_are_gone,
     the_dump_of_each_release_moves_whole,
     each_move_of_9db3a6d2_continues,
+    each_move_of_22cda738_continues,
     the_annotation_of_leaders_is_written_as_43b8afe9_wrote_it,
     each_option_of_a_url_of_7421d15f_is_known,
     a_namespace_with_the_newest_formats_can_be_dumped,
@@ -80,18 +88,40 @@ fn what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone(cluster: &Kube
     });
 }
 
-fn each_move_of_9db3a6d2_continues(cluster: &Kubernetes) {
-    let [sources, targets] = ["sources-of-9db3a6d2", "targets-of-9db3a6d2"].map(|name| fresh(cluster, name));
+fn what_processes_of_22cda738_held_stays_held_until_they_are_gone(cluster: &Kubernetes) {
+    let url = fresh(cluster, "of-22cda738");
     testbed::run(async {
-        load(&apis(cluster, "sources-of-9db3a6d2"), SOURCES_OF_9DB3A6D2).await;
-        load(&apis(cluster, "targets-of-9db3a6d2"), TARGETS_OF_9DB3A6D2).await;
+        load(&apis(cluster, "of-22cda738"), OF_22CDA738.store).await;
+        Box::pin(released::judge(|| connect(&url), OF_22CDA738.entries)).await;
+    });
+}
+
+fn each_move_of_9db3a6d2_continues(cluster: &Kubernetes) {
+    moves_continue(cluster, "9db3a6d2", [SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2]);
+}
+
+fn each_move_of_22cda738_continues(cluster: &Kubernetes) {
+    moves_continue(cluster, "22cda738", [SOURCES_OF_22CDA738, TARGETS_OF_22CDA738]);
+}
+
+fn moves_continue(cluster: &Kubernetes, release: &str, dumps: [&str; 2]) {
+    let names = ["sources", "targets"].map(|role| format!("{role}-of-{release}"));
+    let [sources, targets] = names.each_ref().map(|name| fresh(cluster, name));
+    testbed::run(async {
+        for (name, dump) in names.iter().zip(dumps) {
+            load(&apis(cluster, name), dump).await;
+        }
         Box::pin(Moves::new(&|| connect(&sources), &|| connect(&targets)).judge()).await;
     });
 }
 
 fn the_dump_of_each_release_moves_whole(cluster: &Kubernetes) {
-    let dumps =
-        [("from-7421d15f", OF_7421D15F), ("from-43b8afe9", OF_43B8AFE9), ("from-9db3a6d2", OF_9DB3A6D2)];
+    let dumps = [
+        ("from-7421d15f", OF_7421D15F),
+        ("from-43b8afe9", OF_43B8AFE9),
+        ("from-9db3a6d2", OF_9DB3A6D2),
+        ("from-22cda738", OF_22CDA738),
+    ];
     for (name, dump) in dumps {
         let url = fresh(cluster, name);
         testbed::run(async {

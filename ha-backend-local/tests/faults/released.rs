@@ -32,14 +32,25 @@ const OF_9DB3A6D2: Dump = Dump::new(
     include_str!("../../../tests/released/9db3a6d2/local.sql"),
     include_str!("../../../tests/released/9db3a6d2/local.entries"),
 );
+const OF_22CDA738: Dump = Dump::new(
+    include_str!("../../../tests/released/22cda738/local.sql"),
+    include_str!("../../../tests/released/22cda738/local.entries"),
+);
 const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/local.sql");
 const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/local.sql");
+const SOURCES_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/sources/local.sql");
+const TARGETS_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/targets/local.sql");
 const EXPORT_OF_9DB3A6D2: Dump = Dump::new(
     include_str!("../../../tests/released/9db3a6d2/platform.export"),
     include_str!("../../../tests/released/9db3a6d2/export.entries"),
 );
+const EXPORT_OF_22CDA738: Dump = Dump::new(
+    include_str!("../../../tests/released/22cda738/platform.export"),
+    include_str!("../../../tests/released/22cda738/export.entries"),
+);
 
-const DUMPS: [Dump; 6] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2];
+const DUMPS: [Dump; 7] =
+    [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2, OF_22CDA738];
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
@@ -54,15 +65,25 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_9DB3A6D2)
     }),
+    ("released::what_processes_of_22cda738_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_22CDA738)
+    }),
     ("released::what_7cf2303_stored_is_there_after_a_boot", || after_a_boot(OF_7CF2303)),
     ("released::what_2ca5d23_stored_is_there_after_a_boot", || after_a_boot(OF_2CA5D23)),
     ("released::what_a4be32a_stored_is_there_after_a_boot", || after_a_boot(OF_A4BE32A)),
     ("released::what_7421d15f_stored_is_there_after_a_boot", || after_a_boot(OF_7421D15F)),
     ("released::what_43b8afe9_stored_is_there_after_a_boot", || after_a_boot(OF_43B8AFE9)),
     ("released::what_9db3a6d2_stored_is_there_after_a_boot", || after_a_boot(OF_9DB3A6D2)),
+    ("released::what_22cda738_stored_is_there_after_a_boot", || after_a_boot(OF_22CDA738)),
     ("released::the_dump_of_each_release_moves_whole", || DUMPS.into_iter().for_each(moves_whole)),
-    ("released::each_move_of_9db3a6d2_continues", moves_continue),
-    ("released::the_export_of_9db3a6d2_restores_whole", export_restores),
+    ("released::each_move_of_9db3a6d2_continues", || {
+        moves_continue([SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2])
+    }),
+    ("released::each_move_of_22cda738_continues", || {
+        moves_continue([SOURCES_OF_22CDA738, TARGETS_OF_22CDA738])
+    }),
+    ("released::the_export_of_9db3a6d2_restores_whole", || export_restores(EXPORT_OF_9DB3A6D2)),
+    ("released::the_export_of_22cda738_restores_whole", || export_restores(EXPORT_OF_22CDA738)),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
     ("released::a_namespace_in_each_state_of_a_move_can_be_dumped", dump_moves),
     ("released::a_namespace_with_every_recipe_can_be_exported", || run(released::export_scene())),
@@ -89,8 +110,8 @@ fn after_a_boot(dump: Dump) {
     run(released::judge_without_sessions(|| place.backend(), dump.entries));
 }
 
-fn moves_continue() {
-    let [sources, targets] = [SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2].map(|file| {
+fn moves_continue(dumps: [&'static str; 2]) {
+    let [sources, targets] = dumps.map(|file| {
         let place = Place::new();
         load(&place, file);
         place
@@ -98,9 +119,9 @@ fn moves_continue() {
     run(Moves::new(&|| sources.backend(), &|| targets.backend()).judge());
 }
 
-fn export_restores() {
+fn export_restores(export: Dump) {
     let place = Place::new();
-    run(released::judge_export(&|| place.backend(), EXPORT_OF_9DB3A6D2));
+    run(released::judge_export(&|| place.backend(), export));
 }
 
 fn load(place: &Place, file: &str) {

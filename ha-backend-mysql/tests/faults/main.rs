@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
 mod opening;
+mod released;
 mod rollbacks;
 mod running;
 mod site;
@@ -13,16 +14,20 @@ mod support;
 
 use std::process::ExitCode;
 
-use ha_conformance::servers::{holder, run_trials, trials};
+use ha_conformance::servers::{holder, run_trials_always_with, trials};
 
 /// Each test brings up to three servers.
 const THREADS: usize = 3;
+
+/// Each sample has these.
+const ALWAYS: &[&str] = &["released::what_"];
 
 fn main() -> ExitCode {
     if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
         return ended;
     }
-    let mut trials = trials(&[], &[rollbacks::TESTS, running::TESTS, splitting::TESTS, opening::TESTS]);
+    let mut trials =
+        trials(&[], &[rollbacks::TESTS, running::TESTS, splitting::TESTS, opening::TESTS, released::TESTS]);
     trials.push(soak::trial());
-    run_trials(THREADS, trials)
+    run_trials_always_with(ALWAYS, THREADS, trials)
 }

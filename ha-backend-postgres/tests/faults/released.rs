@@ -32,8 +32,14 @@ const OF_9DB3A6D2: Dump = Dump::new(
     include_str!("../../../tests/released/9db3a6d2/postgres.sql"),
     include_str!("../../../tests/released/9db3a6d2/postgres.entries"),
 );
+const OF_22CDA738: Dump = Dump::new(
+    include_str!("../../../tests/released/22cda738/postgres.sql"),
+    include_str!("../../../tests/released/22cda738/postgres.entries"),
+);
 const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/postgres.sql");
 const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/postgres.sql");
+const SOURCES_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/sources/postgres.sql");
+const TARGETS_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/targets/postgres.sql");
 const CALLS_OF_A4BE32A: &str = include_str!("../released/a4be32a/calls.sql");
 const CALLS_OF_7421D15F: &str = include_str!("../released/7421d15f/calls.sql");
 const CALLS_OF_43B8AFE9: &str = include_str!("../released/43b8afe9/calls.sql");
@@ -58,8 +64,11 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("released", run:
     each_call_of_43b8afe9_works_on_a_new_schema,
     each_call_of_7421d15f_works_on_the_schema_of_43b8afe9,
     what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone,
+    what_processes_of_22cda738_held_stays_held_until_they_are_gone,
     what_9db3a6d2_stored_is_there_after_its_processes_have_ended,
+    what_22cda738_stored_is_there_after_its_processes_have_ended,
     each_move_of_9db3a6d2_continues,
+    each_move_of_22cda738_continues,
     each_call_of_9db3a6d2_works_on_its_own_schema,
     the_dump_of_each_release_moves_whole,
     a_namespace_with_the_newest_formats_can_be_dumped,
@@ -78,7 +87,7 @@ const ALWAYS_HERE: &str = "update ha.witness
     from pg_database d where datname = current_database()";
 
 async fn the_dump_of_each_release_moves_whole() {
-    for dump in [OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2] {
+    for dump in [OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2, OF_22CDA738] {
         let server = load(dump, "now() + ttl");
         Box::pin(released::judge_moved(&|| connect(&server.url()), dump.entries)).await;
     }
@@ -225,14 +234,32 @@ async fn what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone() {
     Box::pin(released::judge(|| connect(&server.url()), OF_9DB3A6D2.entries)).await;
 }
 
+async fn what_processes_of_22cda738_held_stays_held_until_they_are_gone() {
+    let server = load(OF_22CDA738, "now() + ttl");
+    Box::pin(released::judge(|| connect(&server.url()), OF_22CDA738.entries)).await;
+}
+
 async fn what_9db3a6d2_stored_is_there_after_its_processes_have_ended() {
     let server = load(OF_9DB3A6D2, "now() - ttl");
     Box::pin(released::judge_without_sessions(|| connect(&server.url()), OF_9DB3A6D2.entries)).await;
 }
 
-/// The triggers of the release refuse `ha.add` until the namespace is open.
+async fn what_22cda738_stored_is_there_after_its_processes_have_ended() {
+    let server = load(OF_22CDA738, "now() - ttl");
+    Box::pin(released::judge_without_sessions(|| connect(&server.url()), OF_22CDA738.entries)).await;
+}
+
 async fn each_move_of_9db3a6d2_continues() {
-    let [sources, targets] = [SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2].map(load_without_sessions);
+    moves_continue([SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2]).await;
+}
+
+async fn each_move_of_22cda738_continues() {
+    moves_continue([SOURCES_OF_22CDA738, TARGETS_OF_22CDA738]).await;
+}
+
+/// The triggers of the release refuse `ha.add` until the namespace is open.
+async fn moves_continue(dumps: [&'static str; 2]) {
+    let [sources, targets] = dumps.map(load_without_sessions);
     assert_eq!(open_to_producers(&sources).await, ["stayed"]);
     assert_eq!(open_to_producers(&targets).await, ["moved"]);
     Box::pin(Moves::new(&|| connect(&sources.url()), &|| connect(&targets.url())).judge()).await;

@@ -34,8 +34,14 @@ const OF_9DB3A6D2: Dump = Dump::new(
     include_str!("../../../tests/released/9db3a6d2/redis.txt"),
     include_str!("../../../tests/released/9db3a6d2/redis.entries"),
 );
+const OF_22CDA738: Dump = Dump::new(
+    include_str!("../../../tests/released/22cda738/redis.txt"),
+    include_str!("../../../tests/released/22cda738/redis.entries"),
+);
 const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/redis.txt");
 const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/redis.txt");
+const SOURCES_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/sources/redis.txt");
+const TARGETS_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/targets/redis.txt");
 /// How a process of 7cf2303 renews its session.
 const RENEW: &str = include_str!("../support/first_release.lua");
 
@@ -46,7 +52,8 @@ const SESSIONS: [(&str, &str); 3] = [
     ("box-3", "8d0d8d03232dade88893710e"),
 ];
 
-const DUMPS: [Dump; 6] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2];
+const DUMPS: [Dump; 7] =
+    [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2, OF_22CDA738];
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", upgrade),
@@ -61,11 +68,19 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_9DB3A6D2)
     }),
+    ("released::what_processes_of_22cda738_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_22CDA738)
+    }),
     ("released::a_process_that_waits_upgrades_though_a_replica_is_missing", without_a_replica),
     ("released::a_server_that_may_have_forgotten_renewals_is_not_upgraded_during_its_hold", during_a_hold),
     ("released::old_processes_in_the_namespace_as_it_is_written_are_named_with_both_names", as_written),
     ("released::the_dump_of_each_release_moves_whole", || DUMPS.into_iter().for_each(moves_whole)),
-    ("released::each_move_of_9db3a6d2_continues", moves_continue),
+    ("released::each_move_of_9db3a6d2_continues", || {
+        moves_continue([SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2])
+    }),
+    ("released::each_move_of_22cda738_continues", || {
+        moves_continue([SOURCES_OF_22CDA738, TARGETS_OF_22CDA738])
+    }),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
     ("released::a_namespace_in_each_state_of_a_move_can_be_dumped", dump_moves),
 ];
@@ -105,8 +120,8 @@ fn moves_whole(dump: Dump) {
     runtime().block_on(released::judge_moved(&|| connect(&servers.url()), dump.entries));
 }
 
-fn moves_continue() {
-    let [sources, targets] = [SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2].map(|dump| {
+fn moves_continue(dumps: [&'static str; 2]) {
+    let [sources, targets] = dumps.map(|dump| {
         let servers = one();
         load(servers.primary_of(released::NAMESPACE), dump);
         servers

@@ -33,10 +33,17 @@ const OF_9DB3A6D2: Dump = Dump::new(
     include_str!("../../../tests/released/9db3a6d2/zk.txt"),
     include_str!("../../../tests/released/9db3a6d2/zk.entries"),
 );
+const OF_22CDA738: Dump = Dump::new(
+    include_str!("../../../tests/released/22cda738/zk.txt"),
+    include_str!("../../../tests/released/22cda738/zk.entries"),
+);
 const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/sources/zk.txt");
 const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/zk.txt");
+const SOURCES_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/sources/zk.txt");
+const TARGETS_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/targets/zk.txt");
 
-const DUMPS: [Dump; 6] = [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2];
+const DUMPS: [Dump; 7] =
+    [OF_7CF2303, OF_2CA5D23, OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_9DB3A6D2, OF_22CDA738];
 
 pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_7cf2303_held_stays_held_until_they_are_gone", || side_by_side(OF_7CF2303)),
@@ -51,8 +58,16 @@ pub(crate) const TESTS: &[Test] = &[
     ("released::what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone", || {
         side_by_side(OF_9DB3A6D2)
     }),
+    ("released::what_processes_of_22cda738_held_stays_held_until_they_are_gone", || {
+        side_by_side(OF_22CDA738)
+    }),
     ("released::the_dump_of_each_release_moves_whole", || DUMPS.into_iter().for_each(moves_whole)),
-    ("released::each_move_of_9db3a6d2_continues", moves_continue),
+    ("released::each_move_of_9db3a6d2_continues", || {
+        moves_continue([SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2])
+    }),
+    ("released::each_move_of_22cda738_continues", || {
+        moves_continue([SOURCES_OF_22CDA738, TARGETS_OF_22CDA738])
+    }),
     ("released::a_namespace_with_the_newest_formats_can_be_dumped", dump),
     ("released::a_namespace_in_each_state_of_a_move_can_be_dumped", dump_moves),
 ];
@@ -82,9 +97,9 @@ fn moves_whole(dump: Dump) {
     });
 }
 
-fn moves_continue() {
+fn moves_continue(dumps: [&'static str; 2]) {
     let [sources, targets] = [servers(1), servers(1)];
-    let [of_sources, of_targets] = [SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2].map(|it| Dump::new(it, ""));
+    let [of_sources, of_targets] = dumps.map(|it| Dump::new(it, ""));
     runtime().block_on(async {
         tokio::join!(load(&sources, of_sources), load(&targets, of_targets));
         Moves::new(&|| connect(&url(&sources)), &|| connect(&url(&targets))).judge().await;
@@ -142,10 +157,15 @@ async fn load(zookeeper: &ZooKeeper, dump: Dump) -> (Vec<Client>, String) {
 ///
 /// A dump does not say when a node was modified, but that is the token of an election's last term.
 /// So the records that a leader has rewritten are created just before its own entry. Likewise
-/// the record of a retired namespace bounds all its tokens, so it is created last.
+/// the record of a retired namespace bounds all its tokens, so it is created last, and a number of
+/// permits is created after the holders that it has seen.
 fn transaction_of(node: &[Vec<u8>], all: &[Vec<Vec<u8>>]) -> u64 {
     let created = |words: &[Vec<u8>]| std::str::from_utf8(&words[0]).unwrap().parse::<u64>().unwrap();
-    if String::from_utf8_lossy(&node[3]).contains(r#""state":"retired""#) {
+    let value = String::from_utf8_lossy(&node[3]);
+    if let Some((_, holder)) = value.split_once(r#""held_up_to":"#) {
+        return holder.trim_end_matches('}').parse::<u64>().unwrap() + 1;
+    }
+    if value.contains(r#""state":"retired""#) {
         return all.iter().map(|it| created(it)).max().unwrap() + 1;
     }
     let folder = node[2].strip_suffix(b"/history").or_else(|| node[2].strip_suffix(b"/tenure"));

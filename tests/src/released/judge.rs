@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::scene::jobs;
 use super::{
     LONG, Stored, administrator, attempts, connect, crashes, fields, history, kept, keys, limits, names,
-    operations, rollouts, tasks, terms, times, until,
+    operations, pairs, permits, registries, rollouts, tasks, terms, times, token_pages, until,
 };
 use crate::InTime;
 
@@ -46,6 +46,12 @@ pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
         Box::pin(names::judge_while_held(&opened.today, &*opened.administrator)).await;
         Box::pin(kept::judge_while_held(&opened.today)).await;
         Box::pin(fields::judge_while_held(&opened.today, backend())).await;
+    }
+    if permits::are_in(&stored) {
+        Box::pin(permits::judge_while_held(&opened.today)).await;
+        Box::pin(registries::judge_while_held(&opened.today)).await;
+        Box::pin(token_pages::judge_while_held(&opened.today)).await;
+        Box::pin(pairs::judge_while_held(&opened.today)).await;
     }
     if has_every_recipe(&stored) {
         Box::pin(opened.every_recipe_goes_on(&stored, &found)).await;
@@ -323,6 +329,12 @@ impl Opened {
             Box::pin(names::judge(&self.today, self.largest)).await;
             Box::pin(kept::judge(&self.today)).await;
             Box::pin(fields::judge(&self.today)).await;
+        }
+        if permits::are_in(stored) {
+            Box::pin(permits::judge(&self.today)).await;
+            Box::pin(registries::judge(&self.today)).await;
+            Box::pin(token_pages::judge(&self.today, self.largest)).await;
+            Box::pin(pairs::judge(&self.today, backend)).await;
         }
     }
 

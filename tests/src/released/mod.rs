@@ -36,6 +36,9 @@ mod limits;
 mod moved;
 mod names;
 mod operations;
+mod pairs;
+mod permits;
+mod registries;
 mod rollouts;
 mod scene;
 mod stored;
@@ -43,6 +46,7 @@ mod tasks;
 mod terms;
 pub mod text;
 mod times;
+mod token_pages;
 
 use std::path::Path;
 use std::sync::Arc;

@@ -133,8 +133,9 @@ async fn arrive(backend: Connect<'_>, mut stored: Vec<Stored>, largest: u64) {
 
 /// The recipes judge the entries that a move converts. All others are the same.
 fn all_has_arrived(stored: &[Stored], found: &[Stored]) {
-    let converted = ["record", "history", "plan", "assigned", "rate", "named-record", "numbers"];
-    for before in stored.iter().filter(|entry| entry.collection != "_ha") {
+    let converted = ["record", "history", "plan", "assigned", "rate", "named-record", "numbers", "tokens"];
+    let stays_behind = |entry: &Stored| entry.collection == "_ha" || entry.collection.ends_with("/fence");
+    for before in stored.iter().filter(|entry| !stays_behind(entry)) {
         let is_it = |now: &&Stored| {
             now.collection == before.collection
                 && now.name.trim_start_matches('_') == before.name.trim_start_matches('_')

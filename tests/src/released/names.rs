@@ -105,7 +105,7 @@ pub(super) async fn judge(today: &Coordinator, largest: u64) {
     assert!(owned.iter().all(|it| it.token().as_u64() > largest), "not above {largest}: {owned:?}");
 }
 
-async fn take(ownership: &mut Ownership, count: usize) -> Vec<OwnedPartition> {
+pub(super) async fn take(ownership: &mut Ownership, count: usize) -> Vec<OwnedPartition> {
     let mut owned = Vec::new();
     while owned.len() < count {
         owned.push(tokio::time::timeout(LONG, ownership.next()).await.in_time().unwrap());

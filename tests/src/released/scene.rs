@@ -14,7 +14,7 @@ use tokio::task::JoinHandle;
 
 use super::{
     LONG, Stored, administrator, attempts, connect, crashes, fields, history, kept, keys, limits, names,
-    operations, rollouts, tasks, terms, times, until,
+    operations, pairs, permits, registries, rollouts, tasks, terms, times, token_pages, until,
 };
 
 /// The retention of done items and the back-off of failed ones. Dumps are read years later.
@@ -54,6 +54,9 @@ impl Scene {
         scene.waiting.push(tasks::play(&one).await);
         scene.hold(Box::pin(keys::play(&one, backend())).await);
         scene.hold(Box::pin(crashes::play(&one, [backend(), backend()])).await);
+        scene.hold(Box::pin(names::play(&one, &two, connect(backend(), "assignor").await)).await);
+        scene.hold(Box::pin(fields::play(&one, [backend(), backend()])).await);
+        scene.waiting.push(Box::pin(kept::play(&one)).await);
         Box::pin(scene.add_newest(backend)).await;
         scene
     }
@@ -89,9 +92,10 @@ impl Scene {
 
     async fn add_newest(&mut self, backend: impl Fn() -> Arc<dyn Backend>) {
         let [one, two] = [0, 1].map(|node| self.nodes[node].clone());
-        self.hold(Box::pin(names::play(&one, &two, connect(backend(), "assignor").await)).await);
-        self.hold(Box::pin(fields::play(&one, [backend(), backend()])).await);
-        self.waiting.push(Box::pin(kept::play(&one)).await);
+        self.hold(Box::pin(permits::play(&one, &two)).await);
+        self.hold(Box::pin(registries::play(&one, &two)).await);
+        self.hold(Box::pin(token_pages::play(&one)).await);
+        self.hold(Box::pin(pairs::play(&one, backend())).await);
     }
 
     fn hold(&mut self, held: impl Any + Send) {
