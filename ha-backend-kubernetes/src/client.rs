@@ -79,8 +79,7 @@ impl fmt::Display for Overloaded {
 impl std::error::Error for Overloaded {}
 
 fn connect(config: &Config) -> Result<Client, Error> {
-    // `kube` takes the default provider. A process that has one keeps it.
-    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
+    ha_core::tls::ensure_default_provider("configure TLS for kubernetes")?;
     let resolver = Resolver::default();
     let mut direct = HttpConnector::new_with_resolver(service_fn(move |name: dns::Name| {
         let resolver = resolver.clone();

@@ -17,8 +17,8 @@
 //!
 //! # Features
 //!
-//! * `tls` (default): TLS by `rustls`. The client library uses the default provider of the process.
-//!   If there is none at the first connection, the backend installs `aws-lc-rs`.
+//! `tls` (default), `tls-ring` and `tls-own-provider` choose [the provider of TLS](ha_core::tls). The client
+//! library uses the default provider of `rustls`, so the backend installs that one if there is none.
 
 // From the bottom up: `config` and `error`; `client` finds the server that may be used, and `pool` keeps
 // connections to it; `session` sends a `call`; `txn` and `page` encode its arguments; `commit`, `read`

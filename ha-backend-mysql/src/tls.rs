@@ -38,7 +38,7 @@ const MODES: &[(&str, Mode)] = &[
 ];
 
 #[derive(Clone, Debug)]
-#[cfg_attr(not(feature = "tls"), expect(dead_code, reason = "a url with files is refused then"))]
+#[cfg_attr(not(feature = "tls-own-provider"), expect(dead_code, reason = "a url with files is refused then"))]
 pub(crate) struct Tls {
     mode: Mode,
     authority: Option<PathBuf>,
@@ -82,8 +82,8 @@ impl Tls {
                 options.refuse("ssl_mode", format_args!("the other ssl options need at least {word}"))
             );
         }
-        if mode > Mode::Preferred && !cfg!(feature = "tls") {
-            return Err(options.refuse("ssl_mode", "TLS needs the feature `tls` of ha-backend-mysql"));
+        if mode > Mode::Preferred && !cfg!(feature = "tls-own-provider") {
+            return Err(options.refuse("ssl_mode", "this build has no TLS; turn on the feature `tls` or `tls-ring`"));
         }
         Ok(Self { mode, authority, name: options.text("ssl_name").map(str::to_owned), identity })
     }
@@ -99,14 +99,12 @@ impl Tls {
 
     /// The options of a new connection, or `None` for plain text. It reads the files each time, so
     /// renewed certificates need no restart. The error says which file is unusable.
-    #[cfg(feature = "tls")]
+    #[cfg(feature = "tls-own-provider")]
     pub(crate) async fn for_connection(&self) -> Result<Option<SslOpts>, String> {
         if self.mode == Mode::Disabled {
             return Ok(None);
         }
-        // The library would panic if the program has several providers and no default. An error
-        // means that there is a default.
-        drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
+        ha_core::tls::ensure_default_provider("configure TLS").map_err(|error| error.reason().to_owned())?;
         let mut roots = Vec::new();
         if let Some(authority) = &self.authority {
             roots.push(read("ssl_ca", authority).await?.into());
@@ -127,14 +125,14 @@ impl Tls {
         Ok(Some(options))
     }
 
-    #[cfg(not(feature = "tls"))]
+    #[cfg(not(feature = "tls-own-provider"))]
     pub(crate) fn for_connection(&self) -> impl Future<Output = Result<Option<SslOpts>, String>> {
         std::future::ready(Ok(None))
     }
 }
 
 /// Reads the file of an `option`. The library would report its faults as those of the server.
-#[cfg(feature = "tls")]
+#[cfg(feature = "tls-own-provider")]
 async fn read(option: &str, path: &std::path::Path) -> Result<Vec<u8>, String> {
     /// The first byte of anything in DER.
     const SEQUENCE: u8 = 0x30;

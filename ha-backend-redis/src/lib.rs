@@ -45,6 +45,44 @@
 //! its replicas keeps serving the processes that reach it. Fence what matters: see
 //! [`ha_core::store`].
 
-// The sources are in `lite/`. This package adds TLS with `aws-lc-rs`; see decision record 39.
-#[doc(inline)]
-pub use ha_backend_redis_lite::*;
+// The modules are layers. Each imports only from the lines above its own:
+//
+//   config, error, keys    what the user says, what can fail, what is stored
+//   scripts, connection    what the server runs, and the bytes to and from it
+//   login, info            the user and its current password; what a server reports about itself
+//   rights                 the commands that a user has to be allowed
+//   topology, identity     which server is the primary; whether a name still leads to it
+//   client                 requests to the primary, with timeouts
+//   redundancy             whether the servers can spare one
+//   rollback, watch        what this process knows of the history, and what its watches show
+//   session                the shared state of a session; its renewal and its end
+//   read, mailbox          pages; the reader that feeds the watches
+//   txn                    a transaction as arguments of a script
+//   commit                 the steps of a commit, and batching
+//   backend                opening a session, and the traits of the contract
+mod backend;
+mod client;
+mod commit;
+mod condition;
+mod config;
+mod connection;
+mod error;
+#[cfg(test)]
+mod fuzz_test;
+mod identity;
+mod info;
+mod keys;
+mod login;
+mod mailbox;
+mod read;
+mod redundancy;
+mod rights;
+mod rollback;
+mod scripts;
+mod session;
+mod topology;
+mod txn;
+mod watch;
+
+pub use backend::RedisBackend;
+pub use config::{Acks, RedisConfig, RedisTls};

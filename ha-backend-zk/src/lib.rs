@@ -46,6 +46,33 @@
 //! settings, the stored layout,
 //! and the defects of servers that the backend works around.
 
-// The sources are in `lite/`. This package adds TLS with `aws-lc-rs`; see decision record 39.
-#[doc(inline)]
-pub use ha_backend_zk_lite::*;
+// The layers, from the bottom. A module imports only from the lines above its own:
+//
+//   error
+//   client
+//   config, ensemble, keys, rollback, raw
+//   txn
+//   session
+//   read
+//   commit, watch
+//   backend
+mod backend;
+mod batch;
+mod client;
+mod commit;
+mod condition;
+mod config;
+mod ensemble;
+mod error;
+mod keys;
+mod moving;
+#[doc(hidden)]
+pub mod raw;
+mod read;
+mod rollback;
+mod session;
+mod txn;
+mod watch;
+
+pub use backend::ZkBackend;
+pub use config::{ZkConfig, ZkTls};

@@ -50,84 +50,37 @@ impl Drop for ClosedQuietly {
     }
 }
 
-/// Shortens the path of a module to `LENGTH` bytes, by cutting off the end of its crate's name.
-#[doc(hidden)]
-pub const fn shorten_crate<const LENGTH: usize>(path: &str) -> [u8; LENGTH] {
-    let path = path.as_bytes();
-    let mut kept = [0; LENGTH];
-    let mut at = 0;
-    let mut end_of_crate = 0;
-    while end_of_crate < path.len() && path[end_of_crate] != b':' {
-        end_of_crate += 1;
-    }
-    let skipped = path.len() - LENGTH;
-    while at < LENGTH {
-        kept[at] = path[if at < end_of_crate - skipped { at } else { at + skipped }];
-        at += 1;
-    }
-    kept
-}
-
-/// The target of an event: the path of its module. With the feature `aws-lc-rs`, a backend `…_lite`
-/// logs under the name of the package that re-exports it.
-#[doc(hidden)]
-#[macro_export]
-macro_rules! __log_target {
-    () => {{
-        const LENGTH: usize =
-            module_path!().len() - if cfg!(feature = "aws-lc-rs") { "_lite".len() } else { 0 };
-        const BYTES: [u8; LENGTH] = $crate::log::shorten_crate(module_path!());
-        const TARGET: &str = match ::core::str::from_utf8(&BYTES) {
-            Ok(target) => target,
-            Err(_) => module_path!(),
-        };
-        TARGET
-    }};
-}
-
 /// Like `tracing::trace!`, but ignores a panic of the subscriber.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __log_trace {
-    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::trace!(target: $crate::__log_target!(), $($event)*)) };
+    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::trace!($($event)*)) };
 }
 
 /// Like `tracing::debug!`, but ignores a panic of the subscriber.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __log_debug {
-    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::debug!(target: $crate::__log_target!(), $($event)*)) };
+    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::debug!($($event)*)) };
 }
 
 /// Like `tracing::info!`, but ignores a panic of the subscriber.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __log_info {
-    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::info!(target: $crate::__log_target!(), $($event)*)) };
+    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::info!($($event)*)) };
 }
 
 /// Like `tracing::warn!`, but ignores a panic of the subscriber.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __log_warn {
-    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::warn!(target: $crate::__log_target!(), $($event)*)) };
+    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::warn!($($event)*)) };
 }
 
 /// Like `tracing::error!`, but ignores a panic of the subscriber.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __log_error {
-    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::error!(target: $crate::__log_target!(), $($event)*)) };
-}
-
-#[cfg(test)]
-mod tests {
-    use super::shorten_crate;
-
-    #[test]
-    fn a_target_loses_only_the_end_of_its_crate() {
-        assert_eq!(&shorten_crate("zk_lite::a_lite"), b"zk::a_lite");
-        assert_eq!(&shorten_crate("zk_lite"), b"zk");
-        assert_eq!(&shorten_crate("core::lock"), b"core::lock");
-    }
+    ($($event:tt)*) => { $crate::log::emit(|| ::tracing::error!($($event)*)) };
 }

@@ -29,10 +29,10 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
         }
         #[cfg(feature = "etcd-lite")]
         Scheme::Etcd | Scheme::Etcds => {
-            let config = ha_backend_etcd_lite::EtcdConfig::from_url(url)?;
-            Ok(Arc::new(ha_backend_etcd_lite::EtcdBackend::new(config)))
+            let config = ha_backend_etcd::EtcdConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_etcd::EtcdBackend::new(config)))
         }
-        #[cfg(feature = "kubernetes")]
+        #[cfg(feature = "kubernetes-lite")]
         Scheme::Kubernetes => {
             let config = ha_backend_kubernetes::KubernetesConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_kubernetes::KubernetesBackend::new(config)))
@@ -42,15 +42,15 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
             let config = ha_backend_local::LocalConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_local::LocalBackend::new(config)))
         }
-        #[cfg(feature = "mysql")]
+        #[cfg(feature = "mysql-lite")]
         Scheme::Mysql => {
             let config = ha_backend_mysql::MysqlConfig::from_url(url)?;
             Ok(Arc::new(ha_backend_mysql::MysqlBackend::new(config)))
         }
         #[cfg(feature = "postgres-lite")]
         Scheme::Postgres => {
-            let config = ha_backend_postgres_lite::PostgresConfig::from_url(url)?;
-            Ok(Arc::new(ha_backend_postgres_lite::PostgresBackend::new(config)))
+            let config = ha_backend_postgres::PostgresConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_postgres::PostgresBackend::new(config)))
         }
         #[cfg(feature = "redis-lite")]
         Scheme::Redis
@@ -60,13 +60,13 @@ pub fn open(url: &StoreUrl) -> Result<Arc<dyn Backend>, Error> {
         | Scheme::RedisCluster
         | Scheme::RedissCluster
         | Scheme::RedisUnix => {
-            let config = ha_backend_redis_lite::RedisConfig::from_url(url)?;
-            Ok(Arc::new(ha_backend_redis_lite::RedisBackend::new(config)))
+            let config = ha_backend_redis::RedisConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_redis::RedisBackend::new(config)))
         }
         #[cfg(feature = "zk-lite")]
         Scheme::Zk | Scheme::Zks => {
-            let config = ha_backend_zk_lite::ZkConfig::from_url(url)?;
-            Ok(Arc::new(ha_backend_zk_lite::ZkBackend::new(config)))
+            let config = ha_backend_zk::ZkConfig::from_url(url)?;
+            Ok(Arc::new(ha_backend_zk::ZkBackend::new(config)))
         }
         Scheme::Custom => ha_core::backend::open_registered(url),
         scheme => Err(Error::new(ErrorKind::Unsupported, "connect to").on(url).because(missing(scheme))),

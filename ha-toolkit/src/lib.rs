@@ -60,7 +60,7 @@
 //!
 //! * `local`: `local:///var/lib/ha.db`, a file for the processes of one Linux machine.
 //! * `etcd`: `etcd://h1,h2,h3` and `etcds://`, etcd 3.4 or later.
-//! * `etcd-client`: the same through the crate of that name. Its build needs `protoc`.
+//! * `etcd-client`: the same through the crate of that name. Its build needs `protoc`. For TLS, add `etcd`.
 //! * `zk`: `zk://h1,h2,h3/chroot` and `zks://`, ZooKeeper 3.6 or later.
 //! * `zookeeper-client`: the same through the crate of that name, for URLs with
 //!   `client=zookeeper-client`. `kerberos` adds that login to it, and needs the system's GSSAPI
@@ -71,9 +71,9 @@
 //! * `mysql`: `mysql://user@h1,h2/database`, MySQL 8 or MariaDB 10.6 or later.
 //! * `kubernetes`: `kubernetes://`, the API server of the pod or of a kubeconfig. It is for programs
 //!   that use `kube` 4 and choose a version of `k8s-openapi`. All others use `kubernetes-standalone`.
-//! * `etcd-lite`, `zk-lite`, `redis-lite`, `postgres-lite`: the same stores without `aws-lc-rs`, and so
-//!   without TLS. `tls-ring` adds TLS with `ring`, and `tls-own-provider` with the default provider
-//!   that the service installs in `rustls`.
+//! * `etcd-lite`, `zk-lite`, `redis-lite`, `postgres-lite`, `mysql-lite`, `kubernetes-lite`: the same
+//!   stores without TLS. `tls` adds it with `aws-lc-rs`, as the features above do, `tls-ring` with `ring`,
+//!   and `tls-own-provider` with the default provider that the service installs in `rustls`.
 //! * `cron`: cron expressions and time zones for [`job`]s.
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
 //! * `tower`: a service of `tower` as the handler of a work-set.

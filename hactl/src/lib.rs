@@ -51,8 +51,5 @@ pub fn main() -> ExitCode {
         report(panic);
         std::process::abort();
     }));
-    // That crate's TLS uses the default provider. None is installed before this line.
-    #[cfg(feature = "zookeeper-client")]
-    rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
     guard::play_role().unwrap_or_else(cli::run)
 }

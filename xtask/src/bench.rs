@@ -17,9 +17,8 @@ use crate::{command, console, executables, hatk, peers, setup};
 const FEATURES: &str = "ha-conformance/sim,ha-toolkit/etcd,ha-toolkit/local,ha-toolkit/mysql,\
                         ha-toolkit/postgres,ha-toolkit/redis,ha-toolkit/zk";
 /// Packages that are excluded because they would enable more features.
-const WITHOUT_BENCHMARKS: [&str; 11] = [
+const WITHOUT_BENCHMARKS: [&str; 10] = [
     "*-kubernetes",
-    "*-lite",
     "ha-backend-consul",
     "ha-chaos-rig",
     "ha-console",

@@ -221,7 +221,7 @@ mod tests {
 
     #[test]
     fn a_backend_needs_its_own_tests_and_those_of_its_users_and_no_others() {
-        for file in ["ha-backend-redis/lite/src/lib.rs", "ha-backend-redis/lite/src/scripts/commit.lua"] {
+        for file in ["ha-backend-redis/src/lib.rs", "ha-backend-redis/src/scripts/commit.lua"] {
             let checks = checks(file);
             for needed in ["doc", "ha_backend_redis", "redis_conformance", "hactl_scenarios", "connect"] {
                 assert!(checks.contains(needed), "{file} needs {needed}: {checks}");
@@ -247,7 +247,7 @@ mod tests {
         let needs_api = |file| checks(file).starts_with("lints: api");
         for file in [
             "ha-core/src/lock/mod.rs",
-            "ha-backend-zk/lite/src/lib.rs",
+            "ha-backend-zk/src/lib.rs",
             "ha-toolkit/Cargo.toml",
             "Cargo.toml",
         ] {

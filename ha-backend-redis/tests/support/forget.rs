@@ -13,9 +13,9 @@ const PARTS: [&str; 4] = ["state", "deadlines", "index", "mailboxes"];
 const KEEP: &str =
     "for key = 1, 4 do redis.call('DEL', KEYS[key + 4]) redis.call('COPY', KEYS[key], KEYS[key + 4]) end";
 const BACK: &str = include_str!("forget.lua");
-const BEGIN: &str = include_str!("../../lite/src/scripts/begin.lua");
-const MAILBOX: &str = include_str!("../../lite/src/scripts/mailbox.lua");
-const PROLOGUE: &str = include_str!("../../lite/src/scripts/prologue.lua");
+const BEGIN: &str = include_str!("../../src/scripts/begin.lua");
+const MAILBOX: &str = include_str!("../../src/scripts/mailbox.lua");
+const PROLOGUE: &str = include_str!("../../src/scripts/prologue.lua");
 /// Until when grants are held back: as long as was asked for, not as long as the longest ttl.
 const HOLD: &str =
     "call('HSET', STATE, 'head', sub(head, 1, 16) .. NEVER .. digits(now + ARGV[4]) .. sub(head, 49))";

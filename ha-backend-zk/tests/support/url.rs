@@ -32,8 +32,6 @@ pub(crate) fn with_client(url: &str) -> String {
     let mut url = url.to_owned();
     if let Ok(client) = std::env::var("HA_TEST_ZK_CLIENT") {
         url += &format!("{}client={client}", if url.contains('?') { '&' } else { '?' });
-        // `zookeeper-client` needs it for TLS. An earlier call may have installed it.
-        drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
     }
     url
 }

@@ -11,16 +11,24 @@ use tokio::net::TcpStream;
 use super::{TlsFiles, TlsOptions};
 use crate::error::{Error, ErrorKind};
 
+pub(super) fn ensure_default_provider(operation: &'static str) -> Result<(), Error> {
+    Err(no_tls(operation))
+}
+
+fn no_tls(operation: &'static str) -> Error {
+    Error::new(ErrorKind::Unsupported, operation).because(
+        "this build has no TLS; turn on the feature `tls`, `tls-ring` or `tls-own-provider` of ha-toolkit \
+         or of the backend",
+    )
+}
+
 /// Encrypts connections. This build has no TLS, so it cannot make one.
 #[derive(Clone, Debug)]
 pub struct TlsClient(Infallible);
 
 impl TlsClient {
     pub(super) fn new(_: &TlsFiles, operation: &'static str, _: TlsOptions) -> Result<Self, Error> {
-        Err(Error::new(ErrorKind::Unsupported, operation).because(
-            "this build has no TLS; turn on the feature `tls-ring` or `tls-own-provider` of ha-toolkit, \
-             or the default features of the backend",
-        ))
+        Err(no_tls(operation))
     }
 
     /// Expects this name in the servers' certificates instead of the host name.

@@ -25,7 +25,24 @@ use super::system::system_roots;
 use super::{TlsFiles, TlsOptions, TlsVersion, Verification};
 use crate::error::{Error, ErrorKind};
 
-fn provider() -> Option<Arc<CryptoProvider>> {
+pub(super) fn ensure_default_provider(operation: &'static str) -> Result<(), Error> {
+    if CryptoProvider::get_default().is_none() {
+        // An error means that another thread was first.
+        drop(Arc::unwrap_or_clone(provider(operation)?).install_default());
+    }
+    Ok(())
+}
+
+fn provider(operation: &'static str) -> Result<Arc<CryptoProvider>, Error> {
+    chosen_provider().ok_or_else(|| {
+        Error::new(ErrorKind::Unsupported, operation).because(
+            "rustls has no default provider; call `install_default` on yours first in `main`, \
+             or turn on the feature `tls-ring` of ha-toolkit",
+        )
+    })
+}
+
+fn chosen_provider() -> Option<Arc<CryptoProvider>> {
     #[cfg(feature = "tls")]
     return Some(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
     #[cfg(all(feature = "tls-ring", not(feature = "tls")))]
@@ -44,12 +61,7 @@ pub struct TlsClient {
 impl TlsClient {
     pub(super) fn new(files: &TlsFiles, operation: &'static str, options: TlsOptions) -> Result<Self, Error> {
         let reader = Reader { operation };
-        let provider = provider().ok_or_else(|| {
-            Error::new(ErrorKind::Unsupported, operation).because(
-                "rustls has no default provider; call `install_default` on yours first in `main`, \
-                 or turn on the feature `tls-ring` of ha-toolkit",
-            )
-        })?;
+        let provider = provider(operation)?;
         let algorithms = provider.signature_verification_algorithms;
         let versions: &[_] = match options.version {
             None => rustls::DEFAULT_VERSIONS,

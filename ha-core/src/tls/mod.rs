@@ -9,7 +9,8 @@
 //! | `tls-ring` | `ring` |
 //! | `tls-own-provider` | the default that the service has installed in `rustls` |
 //!
-//! The first two neither read nor set that default. Without any of them, [`TlsFiles::load`] fails.
+//! With the first two, a [`TlsClient`] neither reads nor sets that default. Without any of them,
+//! [`TlsFiles::load`] fails.
 
 #[cfg(not(feature = "tls-own-provider"))]
 #[path = "absent.rs"]
@@ -29,6 +30,15 @@ use crate::error::{Error, ErrorKind};
 
 /// Whether this build has TLS.
 pub const IS_AVAILABLE: bool = cfg!(feature = "tls-own-provider");
+
+/// Makes the chosen provider the default of `rustls`, unless the process has one. Call it before a
+/// client library does TLS itself: it would panic in a program with no provider, or with two.
+///
+/// # Errors
+/// `Unsupported` if the build has no TLS, or the service has not installed its own provider.
+pub fn ensure_default_provider(operation: &'static str) -> Result<(), Error> {
+    client::ensure_default_provider(operation)
+}
 
 /// The PEM files that a TLS client reads.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

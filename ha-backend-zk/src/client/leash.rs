@@ -435,18 +435,8 @@ fn panicked() -> io::Error {
 }
 
 /// Reads the files of TLS for the crate.
-///
-/// The crate uses the default provider of rustls. Without one, rustls panics in a program that
-/// links two providers. A library must not install a default for its service, so this refuses
-/// instead.
 pub(crate) fn load_tls(files: &TlsFiles, operation: &'static str) -> Result<zk::TlsOptions, Error> {
-    if rustls::crypto::CryptoProvider::get_default().is_none() {
-        return Err(Error::new(ErrorKind::Unsupported, operation).because(
-            "client=zookeeper-client needs a default provider of rustls; call \
-             `rustls::crypto::aws_lc_rs::default_provider().install_default()` first in `main`, \
-             or use the default transport",
-        ));
-    }
+    ha_core::tls::ensure_default_provider(operation)?;
     let unusable = |path: &Path, error: &dyn std::fmt::Display| {
         Error::new(ErrorKind::InvalidInput, operation).because(format_args!("{}: {error}", path.display()))
     };

@@ -251,8 +251,7 @@ impl ZkConfig {
     /// Talks to the servers through the crate `zookeeper-client`, like `client=zookeeper-client` in
     /// a URL. [`docs/stores/zookeeper.md`](ha_core::manual) compares the two transports.
     ///
-    /// With TLS, opening a session fails unless the service has installed a default provider of
-    /// rustls.
+    /// With TLS it uses the default provider of rustls, and installs `aws-lc-rs` if there is none.
     ///
     /// # Errors
     /// `Unsupported` if this build lacks the feature `zookeeper-client`.

@@ -78,16 +78,6 @@ fn the_url_selects_the_crate_or_the_error_names_its_feature() {
     assert!(said.contains(expected), "{said}");
 }
 
-#[cfg(feature = "zookeeper-client")]
-#[test]
-fn tls_on_the_crate_is_refused_without_a_default_provider() {
-    let mut config = parse("zk://h?client=zookeeper-client").unwrap();
-    config.tls = Some(super::ZkTls::new("ca.pem"));
-    let error = config.settings().unwrap_err();
-    assert_eq!(error.kind(), ErrorKind::Unsupported);
-    assert!(error.to_string().contains("install_default"), "{error}");
-}
-
 #[test]
 fn kerberos_selects_the_crate_or_the_error_names_its_feature() {
     let said = format!("{:?}", parse("zk://h?auth=kerberos&principal=zk/all"));

@@ -23,7 +23,7 @@ use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{AsyncMessage, Client, NoTls, Row, Statement};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::config::{Endpoint, PostgresConfig, SslMode};
+use crate::config::{Endpoint, PostgresConfig, SslMode, Tls};
 use crate::error::{malformed, translate, translate_login};
 use crate::parameters::Password;
 use crate::passfile;
@@ -122,8 +122,16 @@ impl Servers {
             |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
         let is_far =
             |endpoint: &Endpoint| matches!(endpoint, Endpoint::Tcp { address, .. } if !is_near(address));
-        if !self.config.tls.is_chosen && self.config.endpoints.iter().any(is_far) {
-            log::warn!("the identity of the PostgreSQL server is not verified; choose an sslmode in the url");
+        let Tls { mode, is_chosen, .. } = self.config.tls;
+        if self.config.endpoints.iter().any(is_far) {
+            if mode == SslMode::Prefer && !ha_core::tls::IS_AVAILABLE {
+                log::warn!(
+                    "this build has no TLS, so it connects to PostgreSQL in plain text; turn on the feature \
+                     `tls`, or write sslmode=disable in the url"
+                );
+            } else if !is_chosen {
+                log::warn!("the identity of the PostgreSQL server is not verified; choose an sslmode in the url");
+            }
         }
         if !self.config.ignored.is_empty() {
             let options = self.config.ignored.join(", ");
