@@ -14,7 +14,7 @@ use crate::queue::{Job, Refusal};
 use crate::shared::Shared;
 use crate::sqlite::Checkpoints;
 use crate::sqlite::schema::Predecessor;
-use crate::txn::{EarlierReleases, Effects, WriteTxn};
+use crate::txn::{Effects, WriteTxn};
 
 const COMMIT: &str = "commit";
 
@@ -27,7 +27,6 @@ const BATCH_MAX: usize = 128;
 /// Serves the write queue until it is stopped or refuses all jobs.
 pub(crate) fn serve(shared: &Shared, mut connection: Connection, mut checkpoints: Checkpoints) {
     shared.reads.want();
-    let mut releases = EarlierReleases::default();
     while shared.writes.wait() {
         let inside = match shared.gate.enter() {
             Ok(inside) => inside,
@@ -43,7 +42,7 @@ pub(crate) fn serve(shared: &Shared, mut connection: Connection, mut checkpoints
         if shared.is_moved() {
             return shared.end_moved();
         }
-        let done = batch(shared, &mut connection, &mut releases);
+        let done = batch(shared, &mut connection);
         drop(inside);
         done.publish(shared);
         checkpoints.after_batch(&shared.config.path, &shared.gate, &connection);
@@ -78,13 +77,13 @@ impl Done {
 }
 
 /// Runs the queued jobs in one transaction. If that fails, it runs each job in its own.
-fn batch(shared: &Shared, connection: &mut Connection, releases: &mut EarlierReleases) -> Done {
+fn batch(shared: &Shared, connection: &mut Connection) -> Done {
     let mut jobs = match begin(connection) {
         Ok(()) => shared.writes.take(BATCH_MAX),
         Err(error) if is_busy(&error) => return Done::default(),
         Err(error) => return refuse(shared.writes.take(BATCH_MAX), &failed(shared, error)),
     };
-    match attempt(shared, connection, &mut jobs, releases) {
+    match attempt(shared, connection, &mut jobs) {
         Ok(effects) => {
             let jobs = jobs.into_iter().map(|job| (job, None)).collect();
             return Done { jobs, effects };
@@ -95,7 +94,7 @@ fn batch(shared: &Shared, connection: &mut Connection, releases: &mut EarlierRel
     let mut all = Done::default();
     for job in jobs {
         let mut alone = vec![job];
-        let done = begin(connection).and_then(|()| attempt(shared, connection, &mut alone, releases));
+        let done = begin(connection).and_then(|()| attempt(shared, connection, &mut alone));
         match done {
             Ok(Effects { recipients, ended }) => {
                 all.effects.recipients.add(recipients);
@@ -117,9 +116,8 @@ fn attempt(
     shared: &Shared,
     connection: &Connection,
     jobs: &mut [Box<dyn Job>],
-    releases: &mut EarlierReleases,
 ) -> rusqlite::Result<Effects> {
-    let done = run(shared, connection, jobs, releases);
+    let done = run(shared, connection, jobs);
     // SQLite has rolled back by itself after some errors.
     if done.is_err() && !connection.is_autocommit() {
         connection.execute_batch("ROLLBACK")?;
@@ -131,7 +129,6 @@ fn run(
     shared: &Shared,
     connection: &Connection,
     jobs: &mut [Box<dyn Job>],
-    releases: &mut EarlierReleases,
 ) -> rusqlite::Result<Effects> {
     let mut transaction = WriteTxn::begin(connection, shared.clock)?;
     let recorded = shared.gate.recorded();
@@ -140,7 +137,7 @@ fn run(
     }
     jobs.iter_mut().try_for_each(|job| job.run(&mut transaction))?;
     let revision = transaction.revision();
-    let done = transaction.end(releases)?;
+    let done = transaction.end()?;
     connection.prepare_cached("COMMIT")?.execute([])?;
     if revision > recorded {
         shared.gate.record(revision);

@@ -102,8 +102,8 @@ pub(crate) fn signed(revision: Revision) -> i64 {
     i64::try_from(revision.as_u64()).unwrap_or(i64::MAX)
 }
 
-/// Describes a process for the rows of its sessions. Releases without topics ignore the added
-/// field.
+/// Describes a process for the rows of its sessions. Without the field `topics`, the last release
+/// would wake every process at each commit.
 pub(crate) fn describe(process: &Process) -> serde_json::Result<String> {
     let mut fields: serde_json::Map<_, _> = serde_json::from_value(serde_json::to_value(process)?)?;
     fields.insert("topics".into(), true.into());

@@ -2,8 +2,7 @@
 //!
 //! A *bell* is a file that processes watch with inotify. Each [`Topic`] has one. Its first listener
 //! creates it, and a writer rings it by opening it. Every process hears the common bell, which a
-//! writer rings by writing to it. It rings when a session begins or ends. While a release without
-//! topics has a session, it rings for every commit.
+//! writer rings by writing to it. It rings when a session begins or ends.
 //!
 //! A listener adds its watch before it reads, and a writer rings after it commits. So a change is
 //! either read or heard. A writer can be stopped between the commit and the ring, so each process

@@ -39,16 +39,6 @@ pub(crate) struct Effects {
     pub(crate) ended: Vec<SessionNumber>,
 }
 
-/// Caches whether a release without topics has a session, for one [membership](State::membership).
-///
-/// Gain: beside 100 sessions, an uncontended lock takes 1.14 times the processor time with a query
-/// in each commit (test profile).
-#[derive(Debug, Default)]
-pub(crate) struct EarlierReleases {
-    membership: Option<i64>,
-    has_earlier_release: bool,
-}
-
 impl<'a> WriteTxn<'a> {
     /// Begins on a `connection` that has the write lock.
     pub(crate) fn begin(connection: &'a Connection, clock: MachineClock) -> rusqlite::Result<Self> {
@@ -57,7 +47,7 @@ impl<'a> WriteTxn<'a> {
     }
 
     /// Saves the state of the store, and decides which processes to notify.
-    pub(crate) fn end(mut self, releases: &mut EarlierReleases) -> rusqlite::Result<Effects> {
+    pub(crate) fn end(mut self) -> rusqlite::Result<Effects> {
         if self.state == self.loaded {
             return Ok(self.effects);
         }
@@ -68,13 +58,7 @@ impl<'a> WriteTxn<'a> {
                 .execute([self.state.trimmed])?;
         }
         self.state.save(self.connection)?;
-        let membership = self.state.membership;
-        if membership == self.loaded.membership && releases.membership != Some(membership) {
-            let has_earlier_release = is_any_without_topics(self.connection)?;
-            *releases = EarlierReleases { membership: Some(membership), has_earlier_release };
-        }
-        self.effects.recipients.is_everyone =
-            membership != self.loaded.membership || releases.has_earlier_release;
+        self.effects.recipients.is_everyone = self.state.membership != self.loaded.membership;
         Ok(self.effects)
     }
 
@@ -348,11 +332,4 @@ fn unknown_part() -> Failure {
         Error::new(ErrorKind::Unsupported, "commit")
             .because("the transaction has a part that this release of the backend does not know"),
     )
-}
-
-/// Whether the process of some session hears only the common bell.
-fn is_any_without_topics(connection: &Connection) -> rusqlite::Result<bool> {
-    connection
-        .prepare_cached(r#"SELECT 1 FROM sessions WHERE instr(process, '"topics":true') = 0"#)?
-        .exists([])
 }

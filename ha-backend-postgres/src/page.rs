@@ -99,7 +99,7 @@ pub(crate) enum Tag {
     ClaimedBy(i64),
 }
 
-/// The routines send both in one column, and tell them apart by the sign. Earlier releases call the
+/// The routines send both in one column, and tell them apart by the sign. The last release calls the
 /// same routines, so that encoding is part of the stored format.
 impl Decode for Tag {
     fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {

@@ -25,7 +25,6 @@ const ROUTINES: &str = concat!(
     include_str!("sql/items.sql"),
     include_str!("sql/outbox.sql"),
     include_str!("sql/add.sql"),
-    include_str!("sql/format_1.sql"),
 );
 
 /// Whether the schema with the name that follows has a store.
@@ -47,7 +46,7 @@ impl PostgresConfig {
     }
 
     /// The SQL that upgrades the store of an earlier release, for its owner to run in one
-    /// transaction. Processes of the earlier release can use the store meanwhile and afterwards. A
+    /// transaction. Stop the processes of that release first. A
     /// process runs it automatically if its role has the privileges.
     #[must_use]
     pub fn upgrade_sql(&self) -> String {
@@ -114,7 +113,7 @@ pub(crate) async fn ensure(
     let outdated = |cause: &str| {
         format!(
             "has the store of an earlier release, and {cause}; as its owner, run what \
-             `hactl postgres-schema --upgrade` prints. Running processes can continue meanwhile"
+             `hactl postgres-schema --upgrade` prints, after you have stopped the processes of that release"
         )
     };
     let reason = match found {

@@ -1,7 +1,7 @@
 //! Planted defects: tests of the tests. The simulator has to catch each of them.
 //!
 //! The product has a one-line hook for each defect, `if planted(Bug::…)`. A defect that needs more
-//! code has it in the `defects.rs` of its recipe. Only `ha-conformance` turns on the feature `zoo`.
+//! code has it in the `defects.rs` of its recipe. Only `ha-conformance` turns on the feature `defects`.
 //! Without it `planted` is the constant `false`, and the compiler removes all of this.
 
 /// Defines [`Bug`] and the list of its variants.
@@ -16,7 +16,7 @@ macro_rules! defects {
 
         impl Bug {
             /// All defects.
-            #[cfg(feature = "zoo")]
+            #[cfg(feature = "defects")]
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
         }
     };
@@ -500,7 +500,7 @@ defects! {
     EntriesVanishByPage,
 }
 
-#[cfg(feature = "zoo")]
+#[cfg(feature = "defects")]
 impl Bug {
     /// The defects of the compare-and-swap backend that its scenarios catch on each adapter.
     pub const OF_CAS: [Self; 5] = [
@@ -512,15 +512,15 @@ impl Bug {
     ];
 }
 
-#[cfg(not(feature = "zoo"))]
+#[cfg(not(feature = "defects"))]
 pub(crate) use absent::{is_simulated, planted, record_broken};
-#[cfg(feature = "zoo")]
+#[cfg(feature = "defects")]
 pub use present::{begin_run, end_run, plant};
-#[cfg(feature = "zoo")]
+#[cfg(feature = "defects")]
 pub(crate) use present::{is_simulated, planted, record_broken};
 
 /// A simulated run has a thread to itself, so its state is local to the thread.
-#[cfg(feature = "zoo")]
+#[cfg(feature = "defects")]
 mod present {
     use std::cell::Cell;
 
@@ -565,7 +565,7 @@ mod present {
     }
 }
 
-#[cfg(not(feature = "zoo"))]
+#[cfg(not(feature = "defects"))]
 mod absent {
     pub(crate) const fn planted(_: crate::defects::Bug) -> bool {
         false

@@ -128,8 +128,6 @@ pub mod steer;
 
 // Coordinator: the handle that creates all recipes.
 mod coordinator;
-#[doc(hidden)]
-pub mod guide;
 pub mod manual;
 pub mod probe;
 
@@ -138,14 +136,10 @@ pub mod probe;
 mod testing;
 
 pub use coordinator::{Coordinator, CoordinatorBuilder, Health};
-#[doc(hidden)]
-pub use defects as zoo;
 pub use error::{Effect, Error, ErrorKind};
 pub use failure::{Failure, with_causes};
 pub use fence::Fence;
 pub use gate::{Entered, FencingGate, StaleToken};
-#[doc(hidden)]
-pub use session::EventObserver as Observer;
 pub use session::{
     Death, Event, EventObserver, Events, Grant, Heartbeat, LossReason, OverrunPolicy, Stall, Standing, Timing,
 };

@@ -39,13 +39,6 @@ impl Builder {
         self.set(|builder| builder.namespace(namespace))
     }
 
-    /// Sets the namespace from a file, a variable or a command line; see
-    /// [`CoordinatorBuilder::namespace_as_written`].
-    pub fn namespace_as_written(self, text: impl Into<String>) -> Self {
-        let text = text.into();
-        self.set(|builder| builder.namespace_as_written(text))
-    }
-
     /// Sets the name of this node, which should stay the same after a restart. Default: the host
     /// name and the process id.
     pub fn node(self, node: impl Into<String>) -> Self {

@@ -96,8 +96,6 @@ mod builder;
 pub mod config;
 pub mod events;
 pub mod fencing;
-#[doc(hidden)]
-pub mod guide;
 #[cfg(unix)]
 mod process_1;
 #[cfg(unix)]
@@ -107,6 +105,8 @@ pub mod testing;
 pub use builder::{Builder, builder};
 #[doc(inline)]
 pub use config::Config;
+#[doc(no_inline)]
+pub use config::StoreUrl;
 
 pub use ha_core::{
     Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat,
@@ -126,12 +126,3 @@ pub use ha_core::{backend, cas, runtime, setting, spi};
 
 #[cfg(feature = "metrics")]
 pub use ha_core::metrics;
-
-// Released paths of items that the docs show in `config`, `events`, `fencing` and `inspect`.
-#[doc(hidden)]
-pub use backends::open;
-#[doc(hidden)]
-pub use ha_core::{
-    CoordinatorBuilder, Death, Entered, Events, Host, Observer, OverrunPolicy, Scheme, Secret, StaleToken,
-    Standing, StoreUrl, Timestamp, Ttl,
-};

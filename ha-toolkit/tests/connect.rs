@@ -154,16 +154,6 @@ async fn what_cannot_be_connected_to_is_refused_with_its_kind() {
     }
 }
 
-/// A released program may have done this before the scheme was built in.
-#[test]
-fn a_registered_backend_for_kubernetes_replaces_the_built_in_one() {
-    assert_eq!(ha::StoreUrl::parse("kubernetes:").unwrap().scheme(), ha::Scheme::Kubernetes);
-    let scheme = ha::backend::CustomScheme::hosts("kubernetes", 443, "kubernetes://api");
-    ha::backend::register(scheme, |_| Ok(Arc::new(ha::memory::MemoryBackend::new()))).unwrap();
-    let backend = ha::config::open(&ha::StoreUrl::parse("kubernetes://api").unwrap()).unwrap();
-    assert_eq!(backend.capabilities().backend, "memory");
-}
-
 #[test]
 fn the_configuration_reaches_a_backend_of_another_crate_by_its_scheme() {
     let store = ha::memory::MemoryBackend::new();

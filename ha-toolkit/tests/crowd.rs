@@ -40,7 +40,7 @@ fn resident_kib() -> u64 {
 async fn fill(url: &str, observer: &Coordinator) {
     let name = |text: &str| Name::parse(text).unwrap();
     let request = SessionRequest::observer(name(observer.namespace()), name("filler"), observer.runtime());
-    let backend = ha::open(&ha::StoreUrl::parse(url).unwrap()).unwrap();
+    let backend = ha::config::open(&ha::StoreUrl::parse(url).unwrap()).unwrap();
     let session = backend.open_session(request.with_ttl(Duration::from_secs(60))).await.unwrap();
     for lock in 0..LOCKS {
         let queue = Collection::parse(&["lock", &lock.to_string()]).unwrap();

@@ -10,7 +10,8 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use fork::Fork;
-use ha::{Coordinator, ErrorKind, LossReason, Standing};
+use ha::events::Standing;
+use ha::{Coordinator, ErrorKind, LossReason};
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;

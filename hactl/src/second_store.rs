@@ -6,7 +6,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use ha::{Coordinator, Scheme, StoreUrl};
+use ha::config::Scheme;
+use ha::{Coordinator, StoreUrl};
 use tokio::sync::{Mutex, OnceCell};
 
 use crate::failure::{Failure, Result};

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use ha::{Coordinator, ErrorKind, Scheme, Secret, StoreUrl, setting};
+use ha::config::{Scheme, Secret};
+use ha::{Coordinator, ErrorKind, StoreUrl, setting};
 use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -361,7 +362,7 @@ impl Settings {
 
     /// The pause that lets a limit on the rate of connections recover, as between two sessions.
     fn quiet_time(&self, failing_since: clock::Instant) -> Duration {
-        let backend = self.config.clone().into_builder().and_then(|(_, url)| ha::open(&url));
+        let backend = self.config.clone().into_builder().and_then(|(_, url)| ha::config::open(&url));
         if !backend.is_ok_and(|backend| backend.capabilities().uses_connections) {
             return Duration::ZERO;
         }

@@ -141,15 +141,13 @@ mod timeout;
 pub use case::Need;
 #[doc(hidden)]
 pub use case::{Case, CaseFuture};
-#[doc(hidden)]
-pub use faults::FaultInjector as Ways;
 pub use faults::{CommitFault, Fault, FaultInjector, FaultKind, Faults};
 #[doc(hidden)]
 pub use fixtures::{Context, batches, kinds, mirror, verbs};
 pub use harness::{Harness, MemoryHarness, Missing, Store};
 pub use runner::Suite;
 #[doc(hidden)]
-pub use runner::{Verdict, is_short_run, judge, run, run_short};
+pub use runner::{Verdict, is_short_run, judge};
 #[doc(hidden)]
 pub use sample::Sample;
 #[doc(hidden)]

@@ -60,18 +60,6 @@ const TARGETS: &[Target] = &[
         filter: "more_members_than_fit_into_one_step",
         prints: &[IS_IGNORED, "50 nodes"],
     },
-    Target {
-        name: "run_accepts_the_count_of_an_earlier_release",
-        main: || ha_conformance::run(Plain::new(), 67),
-        filter: "suite::",
-        prints: &[IS_IGNORED, "Suite::without"],
-    },
-    Target {
-        name: "run_short_accepts_the_count_of_an_earlier_release",
-        main: || ha_conformance::run_short(Plain::new(), 67),
-        filter: "suite::",
-        prints: &[IS_IGNORED, "Suite::without"],
-    },
 ];
 
 fn main() -> ExitCode {

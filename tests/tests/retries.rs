@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_conformance::servers::{run_trials, trial};
-use ha_conformance::{Faults, Harness, Missing, Store};
+use ha_conformance::{Faults, Harness, Missing, Need, Store, Suite};
 use ha_core::memory::MemoryBackend;
 use ha_core::spi::{Backend, Name};
 
@@ -16,7 +16,7 @@ fn main() -> ExitCode {
     if std::env::args().any(|argument| argument == "misbehaves_once") {
         return run_trials(1, vec![trial("misbehaves_once", &[], once::misbehave)]);
     }
-    ha_conformance::run(Mutant { backend: MemoryBackend::new(), defect: once::defect() }, 0)
+    Suite::new(Mutant { backend: MemoryBackend::new(), defect: once::defect() }).without(Need::FAULTS).run()
 }
 
 /// The in-memory backend, with a defect on the node `second`.

@@ -1,7 +1,6 @@
-//! A commit wakes the processes that watch what it changed, and those of a release without topics.
+//! A commit wakes the processes that watch what it changed.
 
-use std::fs::{self, File};
-use std::os::unix::fs::FileExt;
+use std::fs;
 use std::time::Duration;
 
 use ha_conformance::history::Recipe;
@@ -13,7 +12,6 @@ use crate::site::{self, FOR_EVER, LONG, Place};
 
 pub(crate) const TESTS: &[Test] = &[
     ("bells::a_waiter_sleeps_through_commits_elsewhere_and_hears_its_turn", sleeps_through),
-    ("bells::every_commit_rings_the_common_bell_while_an_earlier_release_has_a_session", earlier_release),
 ];
 
 /// More than the list of changes keeps.
@@ -59,27 +57,4 @@ fn sleeps_of_reader(process: u32) -> u64 {
     let reader = statuses.find(|status| status.contains("ha-local-read")).unwrap();
     let count = reader.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"));
     count.unwrap().trim().parse().unwrap()
-}
-
-fn earlier_release() {
-    let place = Place::new();
-    site::run(async {
-        let session = site::session(&*place.backend(), FOR_EVER).await;
-        let path = place.folder().join("ha.db-live/bell");
-        let bell = File::options().write(true).open(&path).unwrap();
-        // A ring overwrites the first byte before the commit is answered. The time of the file
-        // proves nothing: the reader thread refreshes old times whenever it first gets to run.
-        let rings = async |name| {
-            bell.write_all_at(b".", 0).unwrap();
-            site::store(&*session, name, "").await;
-            !fs::read(&path).unwrap().starts_with(b".")
-        };
-        assert!(!rings("alone").await);
-        let earlier = site::session(&*place.backend(), FOR_EVER).await;
-        let sql = "UPDATE sessions SET process = '{}' WHERE number = (SELECT max(number) FROM sessions)";
-        database(&place).execute(sql, []).unwrap();
-        assert!(rings("beside").await);
-        earlier.close().await.unwrap();
-        assert!(!rings("alone again").await);
-    });
 }

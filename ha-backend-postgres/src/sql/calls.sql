@@ -15,8 +15,8 @@
 --
 -- `ignored := f()` stands for `perform f()` in code that each call runs. It needs no executor.
 
--- The formats that this schema serves. All have the same tables.
-create or replace function ha.formats() returns int[] language sql immutable as $$ select array[1, 2, 3, 4] $$;
+-- The formats that this schema serves. A process refuses a schema that lacks its own.
+create or replace function ha.formats() returns int[] language sql immutable as $$ select array[4] $$;
 
 create or replace function ha.span(micros bigint) returns interval language sql immutable as $$
     select micros * interval '1 microsecond'

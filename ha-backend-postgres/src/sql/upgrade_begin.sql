@@ -1,7 +1,7 @@
--- Upgrades the store of the high-availability toolkit, also while processes use it.
+-- Upgrades the store of the high-availability toolkit. Stop the processes of the earlier release first.
 -- Run all of this in one transaction, as the owner of the store or as a superuser.
 --
--- It changes no table. It drops no routine, since a call that is under way may still need it.
+-- It changes no table, and the transactions of services can go on meanwhile.
 
 -- Calls queue behind this transaction while it waits for the view `trusted`.
 set local lock_timeout = '1s';

@@ -9,11 +9,15 @@ where datname = current_database() and w.started = pg_postmaster_start_time() an
   and w.home = 'ha.entry'::regclass::oid
   and age(d.xmin) > pg_current_xact_id()::text::bigint - w.born::text::bigint;
 
--- The roles that could call `add` can call the new one. Those of processes, which could call `commit`,
+-- The roles that could call `add` can call the new one. Those of processes, which could commit,
 -- get all new routines. Other roles get none.
 do $$
 declare
     owner regrole := (select proowner from pg_proc where oid = 'ha.formats'::regproc);
+    earlier oid[] := current_setting('toolkit.earlier_routines');
+    -- Format 1 commits by `commit`.
+    committer oid := case when 'ha.commit_batch'::regproc = any (earlier) then 'ha.commit_batch'::regproc
+        else to_regproc('ha.commit') end;
     type regtype; routine regprocedure; model oid; grantee text; option text;
 begin
     for type in
@@ -23,9 +27,8 @@ begin
         execute format('alter type %s owner to %s', type, owner);
     end loop;
     for routine, model in
-        select oid, case proname when 'add' then current_setting('toolkit.earlier_add')::oid else 'ha.commit'::regproc end
-        from pg_proc where pronamespace = to_regnamespace('ha')
-          and oid <> all (current_setting('toolkit.earlier_routines')::oid[])
+        select oid, case proname when 'add' then current_setting('toolkit.earlier_add')::oid else committer end
+        from pg_proc where pronamespace = to_regnamespace('ha') and oid <> all (earlier)
     loop
         execute format('alter routine %s owner to %s', routine, owner);
         execute format('revoke execute on routine %s from public', routine);
@@ -36,5 +39,18 @@ begin
         loop
             execute format('grant execute on routine %s to %s %s', routine, grantee, option);
         end loop;
+    end loop;
+end $$;
+
+-- The procedures of the formats 1 and 2 do not fit the new routines. Without them, a process that
+-- still runs can neither renew nor commit, and so gives up its grants.
+do $$
+declare routine regprocedure;
+begin
+    for routine in
+        select oid from pg_proc where proargtypes[0] = 'ha.caller'::regtype and pronamespace = to_regnamespace('ha')
+          and proname in ('open', 'renew', 'end_session', 'fence', 'find', 'collections', 'follow', 'commit')
+    loop
+        execute format('drop procedure %s', routine);
     end loop;
 end $$;

@@ -73,7 +73,6 @@ pub(crate) const TESTS: &[Test] = &[
     }),
     ("released::a_process_that_waits_upgrades_though_a_replica_is_missing", without_a_replica),
     ("released::a_server_that_may_have_forgotten_renewals_is_not_upgraded_during_its_hold", during_a_hold),
-    ("released::old_processes_in_the_namespace_as_it_is_written_are_named_with_both_names", as_written),
     ("released::the_dump_of_each_release_moves_whole", || DUMPS.into_iter().for_each(moves_whole)),
     ("released::each_move_of_9db3a6d2_continues", || {
         moves_continue([SOURCES_OF_9DB3A6D2, TARGETS_OF_9DB3A6D2])
@@ -175,21 +174,6 @@ fn during_a_hold() {
     server.tell(&["REPLICAOF", "NO", "ONE"]);
     runtime().block_on(is_kept_waiting(&servers));
     assert!(renew(server).starts_with('K'), "the earlier release cannot go on");
-}
-
-fn as_written() {
-    let servers = one();
-    let server = servers.primary_of(released::NAMESPACE);
-    load(server, OF_7CF2303.store);
-    for part in PARTS {
-        server.tell(&["RENAME", &format!("ha:{{platform}}:{part}"), &format!("ha:{{platform%0a}}:{part}")]);
-    }
-    let builder = Coordinator::builder(connect(&servers.url())).namespace_as_written("platform\n");
-    let connecting = builder.node("new").connect_timeout(Duration::from_secs(2)).connect();
-    let error = refused(runtime().block_on(connecting).map(drop), ErrorKind::Unavailable).to_string();
-    for part in [r#""platform\n""#, r#""platform""#, SESSIONS[0].1] {
-        assert!(error.contains(part), "{part}: {error}");
-    }
 }
 
 async fn node(servers: &Servers, patience: Duration) -> Result<Coordinator, Error> {

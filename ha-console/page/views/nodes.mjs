@@ -162,7 +162,7 @@ function tasksCard(tasks, reports) {
     ["For", ({ since }) => age("node", since), "number"],
     ["Last failure", (task) => task.reason && reason(task.reason), "long"],
   ];
-  const none = "This node runs an earlier release, which does not report its tasks.";
+  const none = "This node runs a release that is too old to report its tasks. Stop it, and upgrade it.";
   return (
     (tasks.length > 0 || !reports) && card("Tasks", table(tasks, columns, { none, page: "tasks", size: 20 }))
   );

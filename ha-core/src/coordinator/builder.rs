@@ -31,19 +31,6 @@ impl CoordinatorBuilder {
     /// `default`.
     pub fn namespace(mut self, namespace: impl Into<String>) -> Self {
         self.options.namespace = namespace.into();
-        self.options.namespace_as_written = None;
-        self
-    }
-
-    /// Sets the namespace from a file, a variable or a command line. The name is
-    /// [trimmed](crate::setting::trimmed), for example of a line break.
-    ///
-    /// Older processes may use the untrimmed name, and would elect a leader of their own. So
-    /// [`connect`](Self::connect) fails if a namespace of that name has any data.
-    pub fn namespace_as_written(mut self, text: impl Into<String>) -> Self {
-        let text = text.into();
-        self.options.namespace = trimmed(&text).to_owned();
-        self.options.namespace_as_written = (self.options.namespace != text).then_some(text);
         self
     }
 
@@ -233,8 +220,7 @@ impl CoordinatorBuilder {
     /// without a timeout. Only an observer gives up.
     ///
     /// # Errors
-    /// `InvalidInput` for an invalid name or ttl, and for a namespace that is in use
-    /// [as it is written](Self::namespace_as_written); `Unsupported` for what the backend cannot
+    /// `InvalidInput` for an invalid name or ttl; `Unsupported` for what the backend cannot
     /// do; `Unavailable` when it cannot be reached in the connect timeout; `Denied`, `Incompatible`
     /// or `Corrupt` at once. `DuplicateNode` when another session keeps the node name for longer
     /// than a dead process could. That limit is the other session's ttl, plus a margin and the

@@ -30,8 +30,6 @@ use std::sync::Arc;
 
 pub use leadership::{Leadership, TransferError};
 pub use leading::Leading;
-#[doc(hidden)]
-pub use observer::LeaderObserver as Observer;
 pub use observer::{Leader, LeaderObserver, Observation};
 pub use record::{Predecessor, TermEnd};
 pub(crate) use record::{RECORD, STORED};

@@ -122,7 +122,7 @@ pub(super) struct CandidateRecord {
     pub(super) preempt: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) since: Option<Timestamp>,
-    /// Whether its release obeys the pause of a job, and begins a run on request.
+    /// Always set. Without it, the last release refuses to pause or run the job.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) job_commands: bool,
 }

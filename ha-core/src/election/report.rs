@@ -57,8 +57,6 @@ pub struct TwoStores {
     /// The node of the latest term, if that has no recorded end and no half in this store. The node has
     /// vanished, or leads through the other store.
     pub possible_leader: Option<String>,
-    /// The nodes of earlier releases that campaign on this store alone, and so never lead.
-    pub kept_out: Vec<String>,
 }
 
 impl ElectionInfo {
@@ -150,10 +148,8 @@ pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<E
     if let Some(marker) = leader.and_then(Marker::of) {
         info.terms =
             terms.into_iter().map(|term| term.into_info(|revision| reading.token(revision))).collect();
-        let kept_out = standing.iter().filter_map(|entry| decode::<CandidateRecord>(entry).ok());
-        let kept_out = kept_out.map(|candidate| candidate.node).collect();
         let Marker { id, partner } = marker;
-        let pair = TwoStores { id, partner, can_fail_over: true, possible_leader: None, kept_out };
+        let pair = TwoStores { id, partner, can_fail_over: true, possible_leader: None };
         return read_half(reading, keys, &record, info, pair).await.map(Some);
     }
     if let Some(entry) = leader {
@@ -210,11 +206,4 @@ async fn read_half(
 /// The key of the entry that each new term rewrites. In a job it alone outlasts the nodes.
 pub(crate) fn tenure_key(kind: Kind, name: &Name) -> Key {
     Keys::new(kind.segment(), name).tenure
-}
-
-/// A node that leads or campaigns with a release that does not support commands for jobs.
-pub(crate) async fn old_node(reading: &Reading, kind: Kind, name: &Name) -> Result<Option<String>, Error> {
-    let standing = reading.all(&Keys::new(kind.segment(), name).candidates).await?;
-    let mut records = standing.iter().filter_map(|entry| decode::<CandidateRecord>(entry).ok());
-    Ok(records.find(|record| !record.job_commands).map(|record| record.node))
 }

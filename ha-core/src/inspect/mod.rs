@@ -50,9 +50,6 @@ use crate::work_set::DeadLetterFilter;
 use crate::{election, group, job, lock, partition, slots, work_set};
 use rules::Judged;
 
-#[doc(hidden)]
-pub use QueueEntry as Place;
-
 /// Shows every election, lock, group, work-set and node of a namespace, and each in detail.
 ///
 /// Cheap to clone. Get one from [`Coordinator::inspect`](crate::Coordinator::inspect), which also
@@ -447,12 +444,6 @@ impl Inspector {
         let reading = Reading::begin(&self.shared);
         let commands = reading.commands().await?.to_vec();
         Ok(reading.report(commands))
-    }
-
-    /// The released name of [`commands`](Self::commands).
-    #[doc(hidden)]
-    pub async fn wishes(&self) -> Result<Report<Vec<Command>>, Error> {
-        self.commands().await
     }
 }
 

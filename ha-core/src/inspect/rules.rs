@@ -96,14 +96,6 @@ impl Judged for ElectionInfo {
 
 /// Finds what only an election on two stores can lack. Returns true if that explains a missing leader.
 fn judge_pair(election: &ElectionInfo, pair: &TwoStores, found: &mut Findings<'_>) -> bool {
-    if !pair.kept_out.is_empty() {
-        let nodes = first_few(&pair.kept_out);
-        found.add(
-            Cause::Stalled,
-            None,
-            format!("uses two stores, and keeps out {nodes} for naming only this one"),
-        );
-    }
     let Some(node) = &pair.possible_leader else {
         if !pair.can_fail_over
             && let Some(leader) = &election.leader
@@ -307,7 +299,7 @@ impl Judged for ProcessInfo {
 
     fn judge(&self, found: &mut Findings<'_>) {
         if !self.reports {
-            let message = "runs an earlier release, which does not report its tasks";
+            let message = "runs a release that is too old to run beside this one; stop it, and upgrade it";
             found.add(Cause::NotReporting, None, message.to_owned());
         }
         for task in &self.tasks {

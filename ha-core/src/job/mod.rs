@@ -148,17 +148,6 @@ impl Job {
         Self { lateness, ..self }
     }
 
-    /// Like [`with_deadline`](Self::with_deadline), but refuses zero.
-    #[doc(hidden)]
-    pub fn deadline(self, limit: Duration) -> Result<Self, Error> {
-        if limit.is_zero() {
-            return Err(Error::new(ErrorKind::InvalidInput, "set the deadline of job")
-                .on(format_args!("{:?}", self.name()))
-                .because("no run can end within zero seconds; for no limit, set no deadline"));
-        }
-        Ok(Self { deadline: Some(limit), ..self })
-    }
-
     /// Drops a handler that takes longer than `limit`. The run has then
     /// [timed out](LastRun::timed_out). By default there is no limit.
     ///
@@ -197,7 +186,7 @@ impl Job {
     }
 
     /// Like [`run_with`](Self::run_with), for a closure that cannot fail.
-    #[doc(hidden)]
+    #[deprecated(note="JOBRUN")]
     pub async fn run<F, Fut>(&self, mut work: F) -> Result<(), Error>
     where
         F: FnMut(&Run) -> Fut + Send,
@@ -207,7 +196,7 @@ impl Job {
     }
 
     /// Like [`run_with`](Self::run_with), for a closure with any error.
-    #[doc(hidden)]
+    #[deprecated(note="JOBTRY")]
     pub async fn try_run<F, Fut, E>(&self, mut work: F) -> Result<(), Error>
     where
         F: FnMut(&Run) -> Fut + Send,

@@ -34,8 +34,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 
 pub(crate) use contents::Contents;
-#[doc(hidden)]
-pub use faults::Snapshot as Copy;
 pub use faults::{Faults, RequestFault, Snapshot, Stats};
 pub(crate) use table::Tables;
 

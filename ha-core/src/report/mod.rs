@@ -113,8 +113,7 @@ pub struct ProcessInfo {
     pub node: String,
     /// Its session.
     pub session: String,
-    /// When that session began. `None` for a release that does not record it, and takes no
-    /// commands.
+    /// When that session began. `None` for a release that does not record it.
     pub since: Option<Timestamp>,
     /// The ttl of the session, in milliseconds.
     pub ttl_ms: u64,
@@ -122,6 +121,9 @@ pub struct ProcessInfo {
     pub pid: Option<u32>,
     /// Whether its release can report tasks, and records the history of terms and attempts.
     pub reports: bool,
+    /// The number of the protocol that its release follows, or 0 if that release has none. A later
+    /// release has the same number or a higher one.
+    pub protocol: u32,
     /// The tasks that it [reports](crate::Coordinator::report_tasks), those in trouble first.
     pub tasks: Vec<TaskInfo>,
 }
@@ -131,7 +133,7 @@ impl ProcessInfo {
     pub(crate) fn of(node: &Name, entries: &[Entry]) -> Option<Self> {
         let find = |key| entries.iter().find(|entry| *entry.key() == key);
         let entry = find(registration::key(node))?;
-        let Record { ttl_ms, process, since, reports, .. } = Record::of(entry)?;
+        let Record { ttl_ms, process, since, reports, protocol, .. } = Record::of(entry)?;
         let tasks = find(task::key(node)).filter(|tasks| tasks.owner() == entry.owner());
         Some(Self {
             node: node.to_string(),
@@ -140,6 +142,7 @@ impl ProcessInfo {
             ttl_ms,
             pid: process.pid,
             reports,
+            protocol,
             tasks: tasks.map(task::decode).unwrap_or_default(),
         })
     }

@@ -156,8 +156,8 @@ causes! {
     HeldBack = "held-back", Warning;
     /// A task reports [`Stalled`](super::TaskState::Stalled).
     Stalled = "stalled", Warning;
-    /// A node runs a release that reports no tasks, so their problems do not show.
-    NotReporting = "not-reporting", Notice;
+    /// A node runs a release that is too old to run beside this one. It may ignore commands and limits.
+    NotReporting = "not-reporting", Critical;
     /// A stored record cannot be read.
     Unreadable = "unreadable", Critical;
     /// The store holds back new grants.

@@ -98,8 +98,6 @@ impl Drop for Connection {
 pub(crate) struct Options {
     pub(crate) backend: Arc<dyn Backend>,
     pub(crate) namespace: String,
-    /// The namespace before it was trimmed, if that changed it.
-    pub(crate) namespace_as_written: Option<String>,
     pub(crate) node: Option<String>,
     pub(crate) ttl: Duration,
     pub(crate) renew_every: Option<Duration>,
@@ -123,7 +121,6 @@ impl Options {
         Self {
             backend,
             namespace: "default".into(),
-            namespace_as_written: None,
             node: None,
             ttl: Ttl::DEFAULT.as_duration(),
             renew_every: None,
@@ -168,13 +165,9 @@ impl Options {
         }
         let identified = (!self.observer)
             .then(|| Identified::new(Arc::clone(&self.processes), self.assertions).serving(served.clone()));
-        // Text that is not a valid name was never a namespace.
-        let written = self.namespace_as_written.and_then(|written| Name::parse(&written).ok());
-        let written = written
-            .map(|written| SessionRequest::observer(written, request.node.clone(), Arc::clone(&runtime)));
         let process = identified.as_ref().map(|it| it.process().clone());
         let Self { connect_timeout, renew_every, detects_crashes, .. } = self;
-        let settings = Settings { connect_timeout, renew_every, identified, detects_crashes, written };
+        let settings = Settings { connect_timeout, renew_every, identified, detects_crashes };
         let writer = self.observer.then(|| Self {
             namespace: self.namespace,
             guest: self.guest,

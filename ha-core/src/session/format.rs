@@ -248,12 +248,6 @@ pub(crate) async fn check(
     Err(contended())
 }
 
-/// Whether the namespace was ever used. Each session writes the record before it is used.
-async fn is_used(session: &dyn Session) -> Result<bool, Error> {
-    let listing = session.list(&collection(), Page::only(key().name().clone())).await?;
-    Ok(!listing.entries().is_empty())
-}
-
 /// Reports the base of each version of the record, until the watch ends.
 pub(crate) async fn follow(session: &dyn Session, report: impl Fn(u64)) {
     let mut watch = session.watch(WatchTarget::Entry(key()));
@@ -316,54 +310,4 @@ async fn shows_end_of_move(session: &dyn Session) -> bool {
 fn contended() -> Error {
     Error::new(ErrorKind::Unavailable, "write the namespace record")
         .because("other nodes keep changing it; try again")
-}
-
-/// Fails if the namespace has data under its untrimmed name, which `observer` opens.
-///
-/// An older release that does not trim may still run there. Its processes and this one would not
-/// see each other, and each side would elect a leader.
-pub(super) async fn refuse_if_used(
-    backend: &dyn Backend,
-    namespace: &Name,
-    observer: SessionRequest,
-) -> Result<(), Error> {
-    let SessionRequest { namespace: written, runtime, .. } = &observer;
-    let used = async {
-        let session = backend.open_session(observer.clone()).await?;
-        // A failure that was overcome must not explain a later timeout.
-        drop(observer.take_failure());
-        let used = is_used(&*session).await;
-        runtime.spawn("close", Box::pin(async move { drop(session.close().await) }));
-        used
-    };
-    match used.await {
-        Ok(false) => Ok(()),
-        // These credentials cannot have written there. If they are wrong altogether, opening the
-        // real session fails next.
-        Err(error) if error.kind() == ErrorKind::Denied => Ok(()),
-        Err(error) if !matches!(error.kind(), ErrorKind::Incompatible | ErrorKind::Corrupt) => {
-            Err(of_written(error, namespace, written))
-        }
-        Ok(true) | Err(_) => Err(Error::new(ErrorKind::InvalidInput, "connect to the namespace")
-            .on(format_args!("{:?}", namespace.as_str()))
-            .because(format_args!(
-                "its setting says {0:?}, and the store has a namespace of exactly that name, which older \
-                 processes may still use; to go on in {1:?}, stop them and correct the setting; to keep \
-                 the old one, name it in code, by `namespace({0:?})`",
-                written.as_str(),
-                namespace.as_str()
-            ))),
-    }
-}
-
-/// Adds both names to a failure to read `written`. A store in use by older processes may refuse
-/// newer ones.
-pub(super) fn of_written(error: Error, namespace: &Name, written: &Name) -> Error {
-    let reason = format!(
-        "the setting of the namespace {:?} says {:?}, which has to be unused and cannot be read: {}",
-        namespace.as_str(),
-        written.as_str(),
-        error.reason()
-    );
-    error.because(reason)
 }

@@ -77,6 +77,7 @@ impl Registration {
         let mut record = identified.record(session.ttl().unwrap_or_default());
         record.since = Some(shared.timestamp());
         record.reports = true;
+        record.protocol = PROTOCOL;
         Self { shared, session, identified, own, key, record }
     }
 
@@ -330,6 +331,10 @@ pub(crate) struct Assertions {
     pub(crate) exclusive: bool,
 }
 
+/// The number of the protocol that this process follows. Raise it with a feature that a process
+/// with a lower number would break, and refuse that feature while such a process is registered.
+const PROTOCOL: u32 = 1;
+
 /// The stored value of a registration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Record {
@@ -339,12 +344,15 @@ pub(crate) struct Record {
     /// The process that has the session, if that is another one (R13).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     helper: Option<Process>,
-    /// When the session took the name. Only releases that obey operator commands write it.
+    /// When the session took the name. Without it, the last release refuses commands for the node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) since: Option<Timestamp>,
-    /// Whether the release reports its tasks, and records terms and attempts.
+    /// Whether the release reports its tasks. One that does not is too old to run beside this one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) reports: bool,
+    /// The [`PROTOCOL`] of the process, or 0 if its release has none.
+    #[serde(default)]
+    pub(crate) protocol: u32,
 }
 
 impl Record {
@@ -355,6 +363,7 @@ impl Record {
             helper: None,
             since: None,
             reports: false,
+            protocol: 0,
         }
     }
 

@@ -56,8 +56,6 @@ pub(crate) struct Settings {
     /// The identity of this process; `None` for an observer, which registers no name.
     pub(crate) identified: Option<Identified>,
     pub(crate) detects_crashes: bool,
-    /// Opens the namespace under its untrimmed name, if that differs. It has to be empty.
-    pub(crate) written: Option<SessionRequest>,
 }
 
 type Done = oneshot::Sender<Result<(), Error>>;
@@ -629,11 +627,7 @@ impl Supervisor {
         let backend = Arc::clone(&self.backend);
         let request = self.request.clone();
         let shared = Arc::clone(&self.shared);
-        let written = self.settings.written.clone();
         let opening = async {
-            if let Some(written) = written {
-                format::refuse_if_used(&*backend, &request.namespace, written).await?;
-            }
             let sent = shared.runtime().now();
             Ok((sent, shared.meters().wrap(backend.open_session(request).await?, shared.runtime())))
         };
@@ -692,7 +686,6 @@ impl Supervisor {
     /// Makes the session of `proof` the current one.
     fn begin(&mut self, proof: Proof, format: Format) -> Keepalive {
         let Proof { session, sent, under_way, .. } = proof;
-        self.settings.written = None;
         if self.epoch == 0 {
             self.shared.adopt(format.lineage);
         } else {
@@ -733,11 +726,7 @@ impl Supervisor {
     /// The error of a timeout, with the backend's latest failure if it has reported one.
     fn too_late(&self) -> Error {
         let timeout = self.settings.connect_timeout;
-        let failure = self.request.take_failure().or_else(|| {
-            let written = self.settings.written.as_ref()?;
-            Some(format::of_written(written.take_failure()?, &self.request.namespace, &written.namespace))
-        });
-        match failure {
+        match self.request.take_failure() {
             Some(failure) => {
                 let reason = format!("{}; given up after {timeout:?}", failure.reason());
                 failure.because(reason)

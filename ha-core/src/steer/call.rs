@@ -165,9 +165,6 @@ impl<'a> Call<'a> {
         successor: Option<&Stamp>,
     ) -> Result<Answer, Error> {
         let node = &holder.node;
-        if holder.since.is_none() {
-            return Ok(Refused(too_old(node)));
-        }
         let entry = Incarnation::of(&holder.stamp);
         let successor = successor.map(Incarnation::of);
         let posted =
@@ -194,9 +191,6 @@ impl<'a> Call<'a> {
         let reading = self.reading();
         let key = standing_key(kind, &self.name);
         let concerned = self.concerned(&reading, kind).await?;
-        if let Some(old) = concerned.iter().flatten().find(|process| !process.obeys) {
-            return Ok(Refused(too_old(&old.node)));
-        }
         let standing = loop {
             if let Some(entry) = reading.one(&key).await? {
                 break entry.stamp().clone();
@@ -338,7 +332,6 @@ impl<'a> Call<'a> {
                 concerned.push(known.unwrap_or(Concerned {
                     node: worker.session.clone(),
                     session: worker.session,
-                    obeys: true,
                 }));
             }
             return Ok(Some(concerned));
@@ -502,20 +495,15 @@ fn no_failover(election: &Name) -> Answer {
     ))
 }
 
-fn too_old(node: &str) -> String {
-    format!("node {node:?} runs a release that knows no wishes (operator commands); update it first")
-}
-
 /// A process that has to confirm a drain or a pause.
 struct Concerned {
     node: String,
     session: String,
-    obeys: bool,
 }
 
 impl Concerned {
     fn of(process: &ProcessInfo) -> Self {
-        Self { node: process.node.clone(), session: process.session.clone(), obeys: process.since.is_some() }
+        Self { node: process.node.clone(), session: process.session.clone() }
     }
 }
 

@@ -129,9 +129,6 @@ impl Call<'_> {
         if stored.pause.is_some() {
             return Ok(Some(Refused(format!("job {:?} is paused; resume it first", self.name))));
         }
-        if let Some(refusal) = self.refuse_old_release().await? {
-            return Ok(Some(refusal));
-        }
         let txn = Txn::new().absent(keys.pause.clone());
         let Some(request) = self.store(txn, seen, &keys.request, stored.request.as_ref()).await? else {
             return Ok(None);
@@ -150,9 +147,6 @@ impl Call<'_> {
 
     async fn pause_job(&self, seen: &Seen) -> Result<Option<Answer>, Error> {
         let Seen { keys, stored, .. } = seen;
-        if let Some(refusal) = self.refuse_old_release().await? {
-            return Ok(Some(refusal));
-        }
         let txn = remove(Txn::new(), &keys.request, stored.request.as_ref());
         let Some(pause) = self.store(txn, seen, &keys.pause, stored.pause.as_ref()).await? else {
             return Ok(None);
@@ -277,16 +271,6 @@ impl Call<'_> {
         let info = job::report::read(&self.reading(), &self.name).await?;
         let run = info.filter(|info| info.running).and_then(|info| info.last_run);
         Ok(run.map(|run| format!("the end of the run on node {:?}", run.node)))
-    }
-
-    /// A node of an old release would neither begin a request nor obey a pause.
-    async fn refuse_old_release(&self) -> Result<Option<Answer>, Error> {
-        let old = election::report::old_node(&self.reading(), Kind::Job, &self.name).await?;
-        Ok(old.map(|node| {
-            Refused(format!(
-                "node {node:?} runs a release that does not support commands for jobs; update it first"
-            ))
-        }))
     }
 }
 

@@ -16,8 +16,6 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-#[doc(hidden)]
-pub use crate::session::commands::Command as Wish;
 pub use crate::session::commands::{Action, Command};
 
 use crate::error::{Effect, Error};

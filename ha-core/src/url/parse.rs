@@ -80,9 +80,7 @@ fn split_scheme(text: &str) -> Result<((Scheme, &'static Rule), &str), Error> {
 }
 
 fn scheme_named(word: &str) -> Option<(Scheme, &'static Rule)> {
-    // A registered scheme may have the name of an alias.
-    let named = |name| all_schemes().into_iter().find(|(_, rule)| rule.name.eq_ignore_ascii_case(name));
-    named(word).or_else(|| named(unaliased(word)))
+    all_schemes().into_iter().find(|(_, rule)| rule.name.eq_ignore_ascii_case(unaliased(word)))
 }
 
 /// Suggests our scheme for a name that other tools use.

@@ -249,9 +249,7 @@ impl CustomScheme {
         if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(fits) {
             return refuse("a scheme begins with a-z, and goes on with a-z, 0-9, `+`, `-` and `.`");
         }
-        // Released programs may register a backend of their own for these.
-        let later = [Scheme::Kubernetes, Scheme::Mysql];
-        if Scheme::ALL.iter().any(|it| !later.contains(it) && it.as_str() == unaliased(name)) {
+        if Scheme::ALL.iter().any(|it| it.as_str() == unaliased(name)) {
             return refuse("it is built in; choose another name");
         }
         let mut rules = lock(&RULES);

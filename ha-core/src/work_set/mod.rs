@@ -66,8 +66,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use crate::failure::Failure;
-#[doc(hidden)]
-pub use crate::slots::{Slot, Slots};
 pub use attempt::{Attempt, KeyGuard};
 pub use changes::{Cancelled, Postponed, Replaced};
 pub use claim::{Claim, Recorded, Settled};

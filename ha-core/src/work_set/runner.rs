@@ -87,7 +87,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
     }
 
     /// Like [`run_with`](Self::run_with), for a closure that needs no state.
-    #[doc(hidden)]
+    #[deprecated(note="WORKRUN")]
     pub async fn run<F, Fut, R>(&self, concurrency: usize, handler: F) -> Result<(), Error>
     where
         F: FnMut(Attempt<T>) -> Fut,

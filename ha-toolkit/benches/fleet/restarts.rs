@@ -57,7 +57,7 @@ pub(crate) async fn measure(backend: &str) -> Result<(), Failure> {
 async fn record_bytes(store: &Store, namespace: &str) -> Result<usize, Failure> {
     let runtime = std::sync::Arc::new(ha::runtime::TokioRuntime::current()?);
     let request = SessionRequest::observer(Name::parse(namespace)?, Name::parse("reader")?, runtime);
-    let session = ha::open(&store.url().parse()?)?.open_session(request).await?;
+    let session = ha::config::open(&store.url().parse()?)?.open_session(request).await?;
     let records =
         session.list(&Collection::parse(&["partition", "sensors", "assigned"])?, Page::by_name(1)).await?;
     Ok(records.entries().first().ok_or("there is no record")?.value().len())

@@ -84,8 +84,6 @@ pub struct Config {
     pub crash_detection: bool,
     /// The time between renewals of the session.
     pub renew_every: Option<Duration>,
-    /// The namespace with what surrounds it in its setting, which a release may have taken for a part of it.
-    namespace_as_written: Option<String>,
     /// From [`PARENT_SESSION`].
     parent_session: Option<SessionId>,
 }
@@ -114,10 +112,6 @@ const PARENT_SESSION: &str = "HA_PARENT_SESSION";
 const SWITCHES: [&str; 2] = ["exclusive_identity", "crash_detection"];
 
 impl Config {
-    /// Some of the variables that [`from_env`](Self::from_env) reads.
-    #[deprecated(note = "`Config::variables()` has all of them")]
-    pub const VARIABLES: [&str; 5] = ["HA_URL", "HA_NAMESPACE", "HA_NODE", "HA_TTL", "HA_PASSWORD"];
-
     /// The variables that [`from_env`](Self::from_env) reads.
     pub fn variables() -> impl Iterator<Item = &'static str> {
         SETTINGS.into_iter().map(|(_, variable)| variable)
@@ -171,10 +165,7 @@ impl Config {
     fn set(&mut self, field: &str, text: &str) -> Result<(), String> {
         match field {
             "url" => self.url = Some(StoreUrl::parse(text).map_err(|error| error.to_string())?),
-            "namespace" => {
-                self.namespace = Some(parse_name(text)?);
-                self.namespace_as_written = Some(text.to_owned());
-            }
+            "namespace" => self.namespace = Some(parse_name(text)?),
             "node" => self.node = Some(parse_name(text)?),
             "ttl" => self.ttl = Some(parse_ttl(text)?),
             "password" => {
@@ -223,12 +214,7 @@ impl Config {
         };
         let mut builder = builder();
         if let Some(namespace) = self.namespace {
-            // What the program itself has set since is taken as it is.
-            let written = self.namespace_as_written.filter(|text| setting::trimmed(text) == namespace);
-            builder = match written {
-                Some(written) => builder.namespace_as_written(written),
-                None => builder.namespace(namespace),
-            };
+            builder = builder.namespace(namespace);
         }
         if let Some(node) = self.node {
             builder = builder.node(node);

@@ -262,7 +262,7 @@ impl Guard {
                 guard.env_remove(variable);
             }
             if settings.config.crash_detection {
-                let text = settings.file_text.as_ref().map_or("", ha::Secret::expose);
+                let text = settings.file_text.as_ref().map_or("", ha::config::Secret::expose);
                 let files = [reporter(settings)?, protocol::memory_file(text.as_bytes())?];
                 socket.send(&Request::ReportCrash, &files.each_ref().map(AsFd::as_fd))?;
             }

@@ -1,7 +1,6 @@
 //! The problems that `hactl status` shows, and the verdict of `--check`.
 
-use ha::Timestamp;
-use ha::inspect::{Problem, Problems, Report, Severity};
+use ha::inspect::{Timestamp, Problem, Problems, Report, Severity};
 use serde_json::json;
 
 use super::Operator;

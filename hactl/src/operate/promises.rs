@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use ha::runtime::Runtime;
 use ha::spi::Capabilities;
-use ha::{Scheme, StoreUrl};
+use ha::config::Scheme;
+use ha::{StoreUrl};
 use serde::Serialize;
 
 /// One promise, as `doctor` prints it.

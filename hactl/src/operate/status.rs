@@ -6,11 +6,8 @@ use std::ffi::OsStr;
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, TypedValueParser};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use ha::Timestamp;
-use ha::inspect::{
-    AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LockInfo, LockKind, NodeInfo,
-    PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, WorkSetInfo,
-};
+use ha::inspect::{Timestamp, AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LockInfo, LockKind, NodeInfo,
+    PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, WorkSetInfo};
 use ha::job::LastRun;
 use ha::steer::{Action, Command};
 use serde::Serialize;

@@ -5,7 +5,8 @@ use std::str::FromStr;
 
 use clap::ValueEnum;
 use ha::partition::Partition;
-use ha::{Grant, Standing};
+use ha::events::Standing;
+use ha::{Grant};
 use serde_json::json;
 use tokio::sync::{Mutex, watch};
 

@@ -324,7 +324,7 @@ impl Unit<'_> {
             () = give_up => {}
         }
         // Report the grant as busy only if the store is responding.
-        let has_session = node.health().session == Some(ha::Standing::Healthy) && answers(node).await;
+        let has_session = node.health().session == Some(ha::events::Standing::Healthy) && answers(node).await;
         let is_kept_out = has_session && (!options.tries() || options.once_per.is_some());
         if is_kept_out
             || self.pair_trouble.borrow().is_some()

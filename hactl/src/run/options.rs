@@ -7,7 +7,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use clap::ArgGroup;
-use ha::Timestamp;
+use ha::inspect::Timestamp;
 use ha::job::Schedule;
 use rustix::process::Signal;
 

@@ -10,7 +10,8 @@ use std::ffi::OsString;
 use std::fmt;
 use std::time::Duration;
 
-use ha::{Coordinator, Fence, Grant, LossReason, Standing};
+use ha::events::Standing;
+use ha::{Coordinator, Fence, Grant, LossReason};
 use rustix::process::Signal;
 
 use super::options::Stopping;

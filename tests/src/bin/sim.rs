@@ -13,7 +13,7 @@ const HELP: &str = "\
 Runs the recipes in a simulated world, where a seed decides everything.
 
   defects              plant each defect in turn, and show a seed that catches it (default: within
-                       2,000 seeds); `zoo` is another name for this command
+                       2,000 seeds)
   --recipe NAME        run one recipe: mutex, election, shared, group, partitions, work, workers,
                        store, steering, service, keys, crashes, cas, fleet, trackers, names, move,
                        load, sick, pair or registry (default: all)
@@ -79,7 +79,7 @@ fn parse() -> Result<Option<Arguments>, String> {
             "--sample" => parsed.sample = Some(value()?.parse()?),
             "--history" => parsed.history = true,
             "--digest" => parsed.digest = true,
-            "defects" | "zoo" => parsed.defects = true,
+            "defects" => parsed.defects = true,
             "--defect" => {
                 let name = value()?;
                 parsed.settings.defect = Some(

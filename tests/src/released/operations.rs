@@ -43,7 +43,7 @@ pub(super) fn are_in(stored: &[Stored]) -> bool {
 
 /// Checks them through `today`. Call it after the sessions of the dump have ended.
 pub(super) async fn judge(today: &Coordinator, backend: Arc<dyn Backend>) {
-    let commands = today.inspect().wishes().await.unwrap().found;
+    let commands = today.inspect().commands().await.unwrap().found;
     let mut commands: Vec<_> = commands.iter().map(|it| (&*it.name, &it.action, &*it.by)).collect();
     commands.sort_by_key(|(name, ..)| *name);
     assert_eq!(commands, [("box-4", &Action::Drain, "box-1"), ("mails", &Action::Pause, "box-2")]);

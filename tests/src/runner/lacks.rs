@@ -1,7 +1,7 @@
 //! What the author of a backend has declared that its store lacks.
 
 use ha_core::spi::Capabilities;
-use libtest_mimic::{Completion, Trial};
+use libtest_mimic::Trial;
 
 use crate::case::{Case, Need};
 use crate::faults::{FaultKind, Faults};
@@ -38,8 +38,7 @@ const UNEQUAL_WRITERS: &str = "work_set_keys::a_busy_producer_does_not_starve_a_
 
 #[derive(Debug, Default)]
 pub(super) struct Lacks {
-    /// It is `None` if the caller has given a count, which declares nothing.
-    pub(super) needs: Option<Vec<Need>>,
+    pub(super) needs: Vec<Need>,
     pub(super) bytes_max: Option<usize>,
     pub(super) nodes_max: Option<usize>,
     pub(super) all_commits_race: bool,
@@ -62,7 +61,7 @@ impl Lacks {
     /// The trial that fails if the store lacks more than is declared. It depends on no case.
     pub(super) fn trial(&self, capabilities: &Capabilities, faults: Option<&dyn Faults>) -> Trial {
         let unmet = |need: &Need| need.unmet(capabilities, faults);
-        let declared = self.needs.as_deref().unwrap_or_default();
+        let declared = &self.needs;
         // This is no failure, because a release of the kit may give a backend a new capability.
         for need in declared.iter().filter(|need| unmet(need).is_none()) {
             eprintln!("the store has `{need:?}`; remove it from `Suite::without`, so that its loss shows");
@@ -74,13 +73,11 @@ impl Lacks {
         let undeclared = CAPABILITIES.iter().chain(Need::FAULTS).filter(|need| !is_declared(need));
         let lost: Vec<_> = undeclared.filter_map(|it| Some(format!("{it:?}: {}", unmet(it)?))).collect();
         let outcome = if lost.is_empty() {
-            Ok(Completion::Completed)
-        } else if self.needs.is_none() {
-            Ok(Completion::ignored_with("a count is not checked; use `Suite::without` or `Setup::without`"))
+            Ok(())
         } else {
             Err(format!("provide each `Need`, or declare it with `Suite::without`:\n{}", lost.join("\n"))
                 .into())
         };
-        Trial::ignorable_test("suite::the_store_lacks_only_what_is_declared", move || outcome)
+        Trial::test("suite::the_store_lacks_only_what_is_declared", move || outcome)
     }
 }

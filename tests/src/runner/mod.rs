@@ -59,7 +59,7 @@ pub struct Suite {
 impl Suite {
     /// The suite for a store that has every capability and fault, and no limit.
     pub fn new(harness: impl Harness) -> Self {
-        Self::undeclared(harness).without(&[])
+        Self { harness: patient(Arc::new(harness)), lacks: Lacks::default(), first: Vec::new() }
     }
 
     /// Declares capabilities and faults that the backend or its harness lacks. Calls add up.
@@ -67,7 +67,7 @@ impl Suite {
     /// The cases that need them show as ignored. The run fails if anything else is missing, and
     /// names it. A need that a later release introduces does not have to be declared.
     pub fn without(mut self, needs: &[Need]) -> Self {
-        self.lacks.needs.get_or_insert_default().extend(needs);
+        self.lacks.needs.extend(needs);
         self
     }
 
@@ -117,11 +117,6 @@ impl Suite {
         self.run_selection(selection, THREADS_ON_A_SLOW_STORE)
     }
 
-    /// The suite for a store that may lack anything.
-    pub(crate) fn undeclared(harness: impl Harness) -> Self {
-        Self { harness: patient(Arc::new(harness)), lacks: Lacks::default(), first: Vec::new() }
-    }
-
     /// Adds trials that run first. They get the harness with its stretched times.
     #[cfg(feature = "servers")]
     pub(crate) fn after(mut self, first: impl FnOnce(&dyn Harness) -> Vec<Trial>) -> Self {
@@ -136,20 +131,6 @@ impl Suite {
         all.extend(trials(&self.harness, selection, threads, &self.lacks));
         libtest_mimic::run(&arguments, all).exit_code()
     }
-}
-
-/// Like [`Suite::run`]. The number of ignored cases is not checked, since each release changes it.
-#[doc(hidden)]
-#[must_use]
-pub fn run(harness: impl Harness, _ignored: usize) -> ExitCode {
-    Suite::undeclared(harness).run()
-}
-
-/// Like [`Suite::run_short`], with the same unchecked number as [`run`].
-#[doc(hidden)]
-#[must_use]
-pub fn run_short(harness: impl Harness, _ignored: usize) -> ExitCode {
-    Suite::undeclared(harness).run_short()
 }
 
 // The functions that list cases are inlined, for the reason given at `cases::all`.

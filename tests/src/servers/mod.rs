@@ -64,23 +64,3 @@ pub use trial::run_trials_always_with;
 #[doc(hidden)]
 pub use trial::within as run_within;
 pub use trial::{Test, need, run_trials, trial, trials};
-
-use crate::harness::{Missing, missing_is_a_failure};
-
-/// Returns what was found. If it is missing, prints the reason and returns `None`, so that the test
-/// can end.
-///
-/// # Panics
-/// With `HA_TEST_REQUIRE=1`, if something is missing.
-#[doc(hidden)]
-#[deprecated = "the test then shows as passed; use `need` in a `trial`, which shows as ignored"]
-pub fn or_skip<T>(found: Result<T, Missing>) -> Option<T> {
-    match found {
-        Ok(found) => Some(found),
-        Err(missing) => {
-            assert!(!missing_is_a_failure(), "{missing}");
-            eprintln!("skipped: {missing}");
-            None
-        }
-    }
-}

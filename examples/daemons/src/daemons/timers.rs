@@ -18,7 +18,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail, ensure};
 use axum::Router;
 use ha::job::Schedule;
-use ha::{Grant, Timestamp};
+use ha::inspect::Timestamp;
+use ha::{Grant};
 use serde::Deserialize;
 use serde_json::json;
 

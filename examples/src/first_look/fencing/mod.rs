@@ -11,7 +11,7 @@ mod table;
 
 use std::fmt;
 
-use ha::StaleToken;
+use ha::fencing::StaleToken;
 
 pub use http::{Receiver, send};
 pub use journal::Journal;

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use ha::{FencingGate, StaleToken, Token};
+use ha::fencing::StaleToken;
+use ha::{FencingGate, Token};
 use rusqlite::{Connection, OptionalExtension, TransactionBehavior};
 
 use super::Refusal;

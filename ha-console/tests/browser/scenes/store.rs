@@ -64,7 +64,7 @@ impl Store {
     pub(crate) fn backend(&self) -> anyhow::Result<Arc<dyn Backend>> {
         match self {
             Self::Memory(memory) => Ok(Arc::new(memory.clone())),
-            Self::Shared { url, .. } => Ok(ha::open(&ha::StoreUrl::parse(url)?)?),
+            Self::Shared { url, .. } => Ok(ha::config::open(&ha::StoreUrl::parse(url)?)?),
         }
     }
 

@@ -49,7 +49,7 @@ fn three_processes_share_a_lock_in_every_order() {
     assert_holds(Semaphore::new(&[PERMIT, PERMIT, PERMITS], Bounds::DELAY_AND_TIMEOUT));
 }
 
-#[cfg(feature = "zoo")]
+#[cfg(feature = "defects")]
 mod defects {
     use super::{Bounds, Mutex, ONCE, PERMIT, PERMITS, READ, RwLock, Semaphore, TWICE, WithNotices};
     use crate::defects::Bug;

@@ -35,7 +35,7 @@ fn a_partition_has_one_owner_in_every_order_of_faults() {
     assert_holds(before_a_removal(1));
 }
 
-#[cfg(feature = "zoo")]
+#[cfg(feature = "defects")]
 mod defects {
     use super::{Bounds, before_a_join, before_a_removal};
     use crate::defects::Bug;

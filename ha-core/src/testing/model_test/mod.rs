@@ -31,7 +31,7 @@ pub(crate) use process::Process;
 pub(crate) use runtimes::{Flag, Manual, TestRuntime, collection, key, next_now, poll_once};
 pub(crate) use scene::Scene;
 pub(crate) use script::{Call, Script};
-#[cfg(feature = "zoo")]
+#[cfg(feature = "defects")]
 pub(crate) use search::assert_caught;
 pub(crate) use search::{Model, assert_holds, fingerprint};
 pub(crate) use store::Store;

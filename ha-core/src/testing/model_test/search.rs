@@ -41,7 +41,7 @@ pub(crate) fn assert_holds(model: impl Model) {
 }
 
 /// Panics unless `model` has a violation with `bug` planted.
-#[cfg(feature = "zoo")]
+#[cfg(feature = "defects")]
 #[track_caller]
 pub(crate) fn assert_caught(bug: crate::defects::Bug, model: impl Model) {
     crate::defects::plant(Some(bug));

@@ -7,7 +7,8 @@ mod sessions;
 use std::time::Duration;
 
 use ha::spi::{Capabilities, Scope, Txn};
-use ha::{Coordinator, Scheme};
+use ha::config::Scheme;
+use ha::{Coordinator};
 use serde_json::json;
 
 use super::promises::{self, Promise};

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use ha::spi::Capabilities;
-use ha::{Scheme, StoreUrl, Timing};
+use ha::config::Scheme;
+use ha::{StoreUrl, Timing};
 
 use super::{Findings, Passed};
 use crate::operate::Operator;

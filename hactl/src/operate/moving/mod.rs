@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use ha::moving::{Endpoint, ImportOptions, Mover, Progress, Summary, check_export};
 use ha::spi::Visible;
-use ha::{Scheme, StoreUrl};
+use ha::config::Scheme;
+use ha::{StoreUrl};
 use serde_json::json;
 
 use crate::failure::{Failure, Result};

@@ -25,7 +25,7 @@ pub(crate) struct Configure {
     #[arg(long, value_name = "COUNT", value_parser = max_running, allow_negative_numbers = true)]
     max_running: Option<Setting<u32>>,
     /// The maximum rate at which attempts start across all workers, such as 100/1m, or off
-    #[arg(long, alias = "rate", value_name = "RATE", value_parser = rate_limit)]
+    #[arg(long, value_name = "RATE", value_parser = rate_limit)]
     rate_limit: Option<Setting<Rate>>,
     /// The age at which workers delete dead letters, including existing ones, or off
     #[arg(long, value_name = "TIME", value_parser = dead_retention)]

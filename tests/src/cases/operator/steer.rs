@@ -40,7 +40,7 @@ fn assert_answer(answer: Result<Answer, Error>, kind: &str, words: &str) {
 }
 
 async fn pending_commands(node: &Coordinator) -> usize {
-    node.inspect().wishes().await.unwrap().found.len()
+    node.inspect().commands().await.unwrap().found.len()
 }
 
 async fn a_leader_hands_over_to_the_named_node_or_the_next_once_its_work_has_ended(cx: Context) {

@@ -21,7 +21,6 @@ crate::case::cases! {
     a_ttl_that_cannot_be_kept_is_refused { guarantee: "G58" }
     a_backend_whose_grants_hold_too_little_is_refused { guarantee: "G58" }
     an_observer_can_hold_nothing { guarantee: "G58" }
-    a_namespace_that_is_used_as_its_setting_is_written_is_refused { guarantee: "G58" }
     a_heartbeat_without_a_sensible_limit_is_refused { guarantee: "G58" }
     a_store_that_cannot_be_reached_is_an_error_in_time { guarantee: "G58", needs: [CUT] }
     a_way_that_takes_a_sixth_of_the_validity_is_short_enough { guarantee: "G54", needs: [SLOW] }
@@ -105,27 +104,6 @@ async fn a_backend_whose_grants_hold_too_little_is_refused(cx: Context) {
             assert_clear(&connected.unwrap_err(), ErrorKind::Unsupported, capabilities.backend);
         }
     }
-}
-
-/// An earlier release used the setting verbatim, so a trailing line break became part of its
-/// namespace.
-async fn a_namespace_that_is_used_as_its_setting_is_written_is_refused(cx: Context) {
-    let clean = cx.namespace().as_str().to_owned();
-    let written = format!("{clean}\n");
-    let connect =
-        async |builder: CoordinatorBuilder| cx.within("the call returns", 20, builder.connect()).await;
-    let first = connect(cx.builder("first").namespace_as_written(&*written)).await.unwrap();
-    assert_eq!(first.namespace(), clean, "an unused namespace must be trimmed");
-    let old = connect(cx.builder("old").namespace(&*written)).await.unwrap();
-    for node in ["second", "third"] {
-        let error = connect(cx.builder(node).namespace_as_written(&*written)).await.unwrap_err();
-        assert_clear(&error, ErrorKind::InvalidInput, &format!("{clean:?}"));
-        assert!(error.to_string().contains(&format!("{written:?}")), "{error}");
-        // The refusal stays after the old node has gone: its data remains, and more old nodes may
-        // run.
-        old.shutdown(Duration::from_secs(10)).await.unwrap();
-    }
-    connect(cx.builder("fourth").namespace_as_written(clean)).await.unwrap();
 }
 
 async fn an_observer_can_hold_nothing(cx: Context) {

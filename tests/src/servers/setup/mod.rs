@@ -83,7 +83,7 @@ pub trait Deployment: fmt::Debug + Send + Sync + 'static {
 pub struct Setup {
     name: &'static str,
     ttl: Duration,
-    lacks: Option<Vec<Need>>,
+    lacks: Vec<Need>,
     why_no_moves: Option<&'static str>,
 }
 
@@ -91,20 +91,13 @@ impl Setup {
     /// A setup whose sessions can be as short as `ttl`.
     #[must_use]
     pub fn named(name: &'static str, ttl: Duration) -> Self {
-        Self { name, ttl, lacks: Some(Vec::new()), why_no_moves: None }
-    }
-
-    /// Like [`named`](Self::named), for a store that may lack anything. The number is not checked.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn new(name: &'static str, ttl: Duration, _ignored: usize) -> Self {
-        Self { name, ttl, lacks: None, why_no_moves: None }
+        Self { name, ttl, lacks: Vec::new(), why_no_moves: None }
     }
 
     /// Declares what the store lacks, as [`Suite::without`] does.
     #[must_use]
     pub fn without(mut self, needs: &[Need]) -> Self {
-        self.lacks.get_or_insert_default().extend(needs);
+        self.lacks.extend(needs);
         self
     }
 
@@ -121,11 +114,7 @@ impl Setup {
     pub fn run<D: Deployment>(self, start: impl FnOnce() -> Result<D, Missing>) -> ExitCode {
         let servers = start().map(|servers| Arc::new(servers) as Arc<dyn Deployment>);
         let lacks = self.lacks.clone();
-        let mut suite = Suite::undeclared(Running { setup: self, servers: servers.clone() });
-        if let Some(lacks) = lacks {
-            suite = suite.without(&lacks);
-        }
-        let code = suite.run_short();
+        let code = Suite::new(Running { setup: self, servers: servers.clone() }).without(&lacks).run_short();
         if let Ok(servers) = servers
             && code != ExitCode::SUCCESS
         {

@@ -344,7 +344,7 @@ impl Participant {
 
     /// Undoes all drains and pauses. True if there were none.
     async fn undo_all(&self) -> Result<bool, Error> {
-        let mut standing = self.node.inspect().wishes().await?.found;
+        let mut standing = self.node.inspect().commands().await?.found;
         standing.retain(|command| command.of.is_none());
         for command in &standing {
             match command.kind {

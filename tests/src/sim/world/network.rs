@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use ha_core::memory::Copy;
+use ha_core::memory::Snapshot;
 
 use super::executor::World;
 use crate::random::Random;
@@ -118,7 +118,7 @@ pub(crate) struct Link {
     replies_cut: AtomicBool,
     data_cut: AtomicBool,
     /// The data of the old primary that the node talks to. It never receives another commit.
-    old_primary: Mutex<Option<Arc<Copy>>>,
+    old_primary: Mutex<Option<Arc<Snapshot>>>,
 }
 
 impl Link {
@@ -134,12 +134,12 @@ impl Link {
     }
 
     /// Routes the node to a primary that has been replaced.
-    pub(crate) fn route_to_old_primary(&self, old_primary: Copy) {
+    pub(crate) fn route_to_old_primary(&self, old_primary: Snapshot) {
         *lock(&self.old_primary) = Some(Arc::new(old_primary));
     }
 
     /// The old primary that answers the node, if one does.
-    pub(crate) fn old_primary(&self) -> Option<Arc<Copy>> {
+    pub(crate) fn old_primary(&self) -> Option<Arc<Snapshot>> {
         let is_cut = self.requests_cut.load(Ordering::Relaxed) || self.replies_cut.load(Ordering::Relaxed);
         lock(&self.old_primary).clone().filter(|_| !is_cut)
     }

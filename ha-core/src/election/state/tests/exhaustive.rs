@@ -29,7 +29,7 @@ fn two_candidates_lead_in_turn_in_every_order_of_faults() {
     assert_holds(Election::new(&[ONCE], Bounds::ROLLBACK_AND_TIMEOUT));
 }
 
-#[cfg(feature = "zoo")]
+#[cfg(feature = "defects")]
 mod defects {
     use super::{Bounds, Election, ONCE, TRANSFER, campaign};
     use crate::defects::Bug;

@@ -8,11 +8,8 @@
 //! states. A worker that has missed more commits than that reads all items that it holds.
 //!
 //! A [kept](super::keep) item that is named but unchanged is *recalled*: an editor waits for it.
-//! Earlier releases remove an item without naming it. The polls of a kept item would never notice
-//! that, so a worker also reads those items now and then.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::time::Duration;
 
 use crate::defects::{Bug, planted};
 use crate::names::Name;
@@ -23,9 +20,6 @@ use crate::work_set::lists::Cancellations;
 use crate::work_set::state::shared::txn::{found_items, read_items};
 use crate::work_set::state::{Core, Outputs, Reply, pop_if};
 
-/// How often a worker that keeps items reads all of them.
-const RECHECK: Duration = Duration::from_secs(10 * 60);
-
 #[derive(Debug, Default)]
 pub(crate) struct Canceller {
     /// The entry as it was last seen, with its count.
@@ -33,8 +27,6 @@ pub(crate) struct Canceller {
     /// The items that were named since the last request.
     named: BTreeSet<Name>,
     has_missed: bool,
-    /// It needs no timer, because the keeper wakes the machine each second.
-    recheck_at: Option<Instant>,
     /// The claims of named items. They are read first.
     urgent: BTreeSet<u64>,
     /// The claims whose items are still to be read after a missed commit.
@@ -74,11 +66,7 @@ impl Canceller {
 
     /// No claim is under way during this call. So it also finds one that was cancelled before its
     /// answer arrived.
-    pub(crate) fn next_request(&mut self, core: &Core, now: Instant) -> Option<(Step, Txn)> {
-        if core.held.kept() > 0 && *self.recheck_at.get_or_insert(now + RECHECK) <= now {
-            self.has_missed = true;
-            self.recheck_at = None;
-        }
+    pub(crate) fn next_request(&mut self, core: &Core) -> Option<(Step, Txn)> {
         if !self.named.is_empty() {
             let named = std::mem::take(&mut self.named);
             self.urgent.extend(core.held.numbers_of(named.iter()));

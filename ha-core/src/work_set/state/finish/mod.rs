@@ -133,7 +133,7 @@ impl Finishing {
         match task {
             Task::Settle => wrap(self.settler.next_request(core, context), Step::Settle),
             Task::Extend => wrap(self.extender.next_request(core, out), Step::Extend),
-            Task::Cancel => wrap(self.canceller.next_request(core, context.now), Step::Cancel),
+            Task::Cancel => wrap(self.canceller.next_request(core), Step::Cancel),
         }
     }
 

@@ -44,7 +44,7 @@
 //! | [`sequence`] | gives them to the next items |
 //! | [`sweep`] | finds the turns of dead workers, and those that need not wait any longer |
 //! | [`reserve`] | keeps a busy producer from starving a slower one |
-//! | [`strays`] | takes over the items of processes that do not know that the work-set has keys |
+//! | [`strays`] | takes over the items whose addition has raced with the enabling of keys |
 
 pub(super) mod reserve;
 mod sequence;

@@ -1,9 +1,9 @@
-//! Takes over the items of processes that do not know that the work-set has keys.
+//! Takes over the items whose addition has raced with the enabling of keys.
 //!
-//! A work-set with keys keeps its items and lists in collections of their own. So a process of an
-//! earlier release can neither claim nor change them. But nothing can stop it from adding an item to
-//! the plain collections, where it is a *stray*. Workers watch for strays, and move each into the
-//! work-set as an item without a key.
+//! A work-set with keys keeps its items and lists in collections of their own. Keys are enabled only
+//! while the plain collections are empty, but no transaction can require that. So an item that is
+//! added between that check and the write lands in the plain collections, where it is a *stray*.
+//! Workers watch for strays, and move each into the work-set as an item without a key.
 //!
 //! A stray whose id is taken is a repeated addition or an attempt to replace that item. Unless it
 //! equals the item, it becomes a dead letter under another id, so that an operator learns of it.
@@ -21,8 +21,8 @@ use crate::work_set::state::shared::workers::OwnWrites;
 use crate::work_set::state::{Core, Outputs, Reply, STRAY_WATCH};
 
 /// The reason of the dead letter that a stray with a known id becomes.
-const REFUSED: &str = "a process of an earlier release has added or replaced an item whose id exists, \
-                       and cannot do that in a work-set with keys; upgrade that process";
+const REFUSED: &str = "this item was added while keys were being enabled, and another item has its id; \
+                       redrive it to run it under this id";
 
 #[derive(Debug, Default)]
 pub(crate) struct Adopter {

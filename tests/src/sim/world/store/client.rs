@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use ha_core::memory::Copy;
+use ha_core::memory::Snapshot;
 use ha_core::runtime::{BoxFuture, Runtime};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Committed, Conflict,
@@ -326,7 +326,7 @@ impl Client {
     }
 
     /// Reads from an old primary, which does not know that it has been replaced.
-    async fn ask(&self, old_primary: &Copy, collection: &Collection, page: &Page) -> Result<Listing, Error> {
+    async fn ask(&self, old_primary: &Snapshot, collection: &Collection, page: &Page) -> Result<Listing, Error> {
         let network = &self.wire.network;
         self.wire.server.world.sleep(network.delay() + network.delay()).await;
         if old_primary.revision().as_u64() < self.seen.load(Ordering::Relaxed) {
