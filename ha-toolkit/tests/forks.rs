@@ -27,6 +27,7 @@ fn main() -> ExitCode {
         a_child_leaves_its_parent_alone_on_redis,
         a_child_leaves_its_parent_alone_on_etcd,
         a_child_leaves_its_parent_alone_on_zookeeper,
+        a_child_of_a_user_of_zookeeper_client_learns_why_it_cannot_use_that,
     );
     // One at a time: a child can end only if no other thread had a lock of the C library at the
     // fork.
@@ -192,4 +193,20 @@ fn a_child_leaves_its_parent_alone_on_etcd() {
 fn a_child_leaves_its_parent_alone_on_zookeeper() {
     let zookeeper = need(ZooKeeper::builder().start());
     a_child_leaves_its_parent_alone(&format!("zk://{}/forks", zookeeper.addresses().join(",")), true);
+}
+
+fn a_child_of_a_user_of_zookeeper_client_learns_why_it_cannot_use_that() {
+    let zookeeper = need(ZooKeeper::builder().start());
+    let own = format!("zk://{}", zookeeper.addresses().join(","));
+    let of_crate = format!("{own}?client=zookeeper-client");
+    let use_once = |node, url| wait(connect(node, url).shutdown(PATIENCE)).unwrap();
+    in_child(|| use_once("first", &of_crate));
+    use_once("parent", &of_crate);
+    in_child(|| {
+        let error = wait(ha::builder().ttl(TTL).connect(&of_crate)).unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::Incompatible, "{error}");
+        assert!(error.to_string().contains("forked"), "{error}");
+        use_once("child", &own);
+    });
+    use_once("parent", &of_crate);
 }

@@ -15,14 +15,14 @@ use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::pin::{Pin, pin};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 use futures_util::future::{MaybeDone, maybe_done};
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use ha_core::backend::lock;
-use ha_core::runtime::BoxFuture;
+use ha_core::runtime::{BoxFuture, ForkGuard};
 use ha_core::tls::TlsFiles;
 use ha_core::{Error, ErrorKind};
 use spawns_core::{Spawn, Task};
@@ -35,6 +35,18 @@ use super::servers::{Access, ConnectError, Handshake, Server, Settings, Transpor
 use super::watches::{EventKind, Scope};
 use super::{Children, CreateMode, Node, Reading, Reply, Request, Stat, Step, transaction};
 use crate::error::{Failure, FailureKind, MultiFailure, code};
+
+/// Fails in the child of a process that has used this transport. The crate's sockets belong to the
+/// global reactor of `async-io`, whose thread a child lacks. They would never become ready there.
+pub(super) fn refuse_after_fork() -> Result<(), Failure> {
+    static FIRST_USER: LazyLock<ForkGuard> = LazyLock::new(ForkGuard::new);
+    if !FIRST_USER.is_forked() {
+        return Ok(());
+    }
+    let reason = "this process was forked from one that has used zookeeper-client, which cannot work in a child";
+    Err(Failure::new(FailureKind::Incompatible, reason)
+        .advise("connect only after the fork, or use the default transport, which has no Kerberos"))
+}
 
 /// A client of the crate, with its one connection.
 pub(super) struct Leash {

@@ -66,6 +66,7 @@ impl Connection {
             TransportKind::Own => Box::pin(session::open::<own::OwnTransport>(settings, ttl, patience)).await,
             #[cfg(feature = "zookeeper-client")]
             TransportKind::ZookeeperClient => {
+                leash::refuse_after_fork()?;
                 Box::pin(session::open::<leash::Leash>(settings, ttl, patience)).await
             }
         }
