@@ -35,8 +35,7 @@ pub(crate) fn config_map(namespace: &Name) -> String {
         return plain;
     }
     let readable: String = namespace.as_str().chars().filter(char::is_ascii_alphanumeric).take(24).collect();
-    let hash: String =
-        Sha256::digest(namespace.as_str())[..16].iter().map(|byte| format!("{byte:02x}")).collect();
+    let hash = hex::encode(&Sha256::digest(namespace.as_str())[..16]);
     format!("{}.{hash}", format!("ha-{}", readable.to_ascii_lowercase()).trim_end_matches('-'))
 }
 

@@ -69,14 +69,7 @@ fn join(text: &mut String, numbers: impl IntoIterator<Item = impl Display>) {
 }
 
 pub(crate) fn literal(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    let mut text = String::with_capacity(bytes.len() * 2 + 3);
-    text.push_str("x'");
-    for byte in bytes {
-        text.extend([byte >> 4, byte & 15].map(|digit| char::from(DIGITS[usize::from(digit)])));
-    }
-    text.push('\'');
-    text
+    format!("x'{}'", hex::encode(bytes))
 }
 
 /// The places, names and values of a call, in one argument. The other arguments have ranges of it.

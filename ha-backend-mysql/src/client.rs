@@ -218,7 +218,7 @@ impl Dialer {
         };
         let addresses = self.servers.resolver.resolve(name, port, config.connect_timeout).await;
         let addresses = addresses.map_err(|error| unavailable(operation, error).on(At(endpoint)))?;
-        let tls = config.tls.for_connection().await;
+        let tls = config.tls.for_connection();
         let tls = tls.map_err(|reason| Error::new(ErrorKind::Denied, operation).because(reason))?;
         let options = options.ip_or_hostname(name).tcp_port(port).ssl_opts(tls);
         let mut result = Err(unavailable(operation, "the name has no address").on(At(endpoint)));

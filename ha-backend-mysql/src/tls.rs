@@ -100,20 +100,20 @@ impl Tls {
     /// The options of a new connection, or `None` for plain text. It reads the files each time, so
     /// renewed certificates need no restart. The error says which file is unusable.
     #[cfg(feature = "tls-own-provider")]
-    pub(crate) async fn for_connection(&self) -> Result<Option<SslOpts>, String> {
+    pub(crate) fn for_connection(&self) -> Result<Option<SslOpts>, String> {
         if self.mode == Mode::Disabled {
             return Ok(None);
         }
         ha_core::tls::ensure_default_provider("configure TLS").map_err(|error| error.reason().to_owned())?;
         let mut roots = Vec::new();
         if let Some(authority) = &self.authority {
-            roots.push(read("ssl_ca", authority).await?.into());
+            roots.push(read("ssl_ca", authority)?.into());
         }
         let mut identity = None;
         if let Some((chain, key)) = &self.identity {
-            let chain = read("ssl_cert", chain).await?;
+            let chain = read("ssl_cert", chain)?;
             identity =
-                Some(mysql_async::ClientIdentity::new(chain.into(), read("ssl_key", key).await?.into()));
+                Some(mysql_async::ClientIdentity::new(chain.into(), read("ssl_key", key)?.into()));
         }
         let options = SslOpts::default()
             .with_root_certs(roots)
@@ -126,23 +126,22 @@ impl Tls {
     }
 
     #[cfg(not(feature = "tls-own-provider"))]
-    pub(crate) fn for_connection(&self) -> impl Future<Output = Result<Option<SslOpts>, String>> {
-        std::future::ready(Ok(None))
+    pub(crate) fn for_connection(&self) -> Result<Option<SslOpts>, String> {
+        Ok(None)
     }
 }
 
 /// Reads the file of an `option`. The library would report its faults as those of the server.
 #[cfg(feature = "tls-own-provider")]
-async fn read(option: &str, path: &std::path::Path) -> Result<Vec<u8>, String> {
+fn read(option: &str, path: &std::path::Path) -> Result<Vec<u8>, String> {
     /// The first byte of anything in DER.
     const SEQUENCE: u8 = 0x30;
     let file = format!("{option}={}", path.display());
-    let bytes = tokio::fs::read(path).await.map_err(|error| format!("cannot read {file}: {error}"))?;
-    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
-    if bytes.first() != Some(&SEQUENCE) && !String::from_utf8_lossy(bytes).contains("-----BEGIN ") {
+    let bytes = ha_core::setting::read_file(path).map_err(|error| format!("cannot read {file}: {error}"))?;
+    if bytes.first() != Some(&SEQUENCE) && !String::from_utf8_lossy(&bytes).contains("-----BEGIN ") {
         return Err(format!("{file} is not in the format PEM"));
     }
-    Ok(bytes.to_vec())
+    Ok(bytes)
 }
 
 fn chosen_mode(options: UrlOptions<'_>) -> Result<Option<Mode>, Error> {

@@ -1,11 +1,10 @@
-//! Fuzz targets for the entries of an answer, and for the certificate of a server.
+//! A fuzz target for the entries of an answer.
 
 use bytes::BytesMut;
 use ha_core::fuzz;
 use tokio_postgres::types::IsNull;
 
 use crate::page::{Found, Tag};
-use crate::tls::end_point;
 use crate::wire::{self, Decode, Encode};
 
 #[test]
@@ -38,12 +37,4 @@ fn a_mismatch_names_its_field() {
         Found::decode(&answer).unwrap_err().to_string(),
         "tagged_entry.created: 4 bytes are no bigint"
     );
-}
-
-#[test]
-fn a_mutated_certificate_is_hashed_or_refused_without_a_panic() {
-    // An empty body with its length in the long form, and the identifier of ECDSA with SHA-384.
-    let certificate = [0x30, 15, 0x30, 0x81, 0, 0x30, 10, 6, 8, 0x2a, 0x86, 0x48, 0xce, 0x3d, 4, 3, 3];
-    assert_eq!(end_point(&certificate).map(|hash| hash.len()), Some(48));
-    fuzz::run(|random| drop(end_point(&random.mutate(&certificate))));
 }

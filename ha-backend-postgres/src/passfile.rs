@@ -35,7 +35,7 @@ fn read(path: &Path) -> Option<Vec<u8>> {
     } else if !is_private(&file) {
         "others can use it; chmod it to 600".to_owned()
     } else {
-        match std::fs::read(path) {
+        match ha_core::setting::read_file(path) {
             Ok(bytes) => return Some(bytes),
             Err(error) => error.to_string(),
         }
@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn the_first_line_that_fits_has_the_password() {
-        let text = "\u{feff}db:5432:shop:app:first\r\n#*:*:*:*:comment\n\ndb:5432\n\
+        let text = "db:5432:shop:app:first\r\n#*:*:*:*:comment\n\ndb:5432\n\
                     \\:\\:1:*:*:app:a\\:b\\\\c \n*:*:*:app:any";
         for (host, database, user, expected) in [
             ("db", "shop", "app", Some((1, "first"))),

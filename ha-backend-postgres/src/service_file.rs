@@ -26,7 +26,7 @@ impl ServiceFiles {
     pub(crate) fn service(self, name: &str) -> Result<Vec<Line>, String> {
         let own = self.named.or(self.of_user.filter(|path| path.exists()));
         for path in own.into_iter().chain(Some(self.of_system).filter(|path| path.exists())) {
-            let bytes = std::fs::read(&path).map_err(|error| {
+            let bytes = ha_core::setting::read_file(&path).map_err(|error| {
                 format!(
                     "the service file {} cannot be read: {error}; check its permissions, and PGSERVICEFILE",
                     path.display()
@@ -40,9 +40,9 @@ impl ServiceFiles {
     }
 }
 
-/// The lines of a file, without a byte order mark.
+/// The lines of a file, with their numbers.
 pub(crate) fn lines(bytes: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
-    (1..).zip(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes).split(|byte| *byte == b'\n'))
+    (1..).zip(bytes.split(|byte| *byte == b'\n'))
 }
 
 /// The lines that set something. As in libpq, any text may follow the `]` of a heading.

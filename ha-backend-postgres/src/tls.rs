@@ -62,8 +62,7 @@ impl TlsConnect<TcpStream> for Handshake {
 
 impl tokio_postgres::tls::TlsStream for Encrypted {
     fn channel_binding(&self) -> ChannelBinding {
-        let hash = self.0.server_certificate().and_then(end_point);
-        hash.map_or_else(ChannelBinding::none, ChannelBinding::tls_server_end_point)
+        end_point(&self.0).map_or_else(ChannelBinding::none, ChannelBinding::tls_server_end_point)
     }
 }
 
@@ -91,28 +90,16 @@ impl AsyncWrite for Encrypted {
     }
 }
 
-/// The hash of a certificate by the function of its signature, as RFC 5929 defines it. It is `None`
-/// for other signatures than those of RSA and ECDSA.
-pub(crate) fn end_point(certificate: &[u8]) -> Option<Vec<u8>> {
-    const RSA: &[u8] = &[0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01];
-    const ECDSA: &[u8] = &[0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03];
-    let (fields, _) = element(certificate)?;
-    let (_signed, rest) = element(fields)?;
-    let (identifier, _) = element(element(rest)?.0)?;
-    match identifier.split_last()? {
-        (4 | 5 | 11, RSA) | (2, ECDSA) => Some(Sha256::digest(certificate).to_vec()),
-        (12, RSA) | (3, ECDSA) => Some(Sha384::digest(certificate).to_vec()),
-        (13, RSA) | (4, ECDSA) => Some(Sha512::digest(certificate).to_vec()),
+/// The hash of the server's certificate by the function of its signature, as RFC 5929 defines it. It is
+/// `None` for other signatures than those of RSA and ECDSA.
+fn end_point(stream: &TlsStream) -> Option<Vec<u8>> {
+    const RSA: &str = "1.2.840.113549.1.1";
+    const ECDSA: &str = "1.2.840.10045.4.3";
+    let certificate = stream.server_certificate()?;
+    match stream.signature_algorithm()?.rsplit_once('.')? {
+        (RSA, "4" | "5" | "11") | (ECDSA, "2") => Some(Sha256::digest(certificate).to_vec()),
+        (RSA, "12") | (ECDSA, "3") => Some(Sha384::digest(certificate).to_vec()),
+        (RSA, "13") | (ECDSA, "4") => Some(Sha512::digest(certificate).to_vec()),
         _ => None,
     }
-}
-
-/// The content of the first element of DER, and what follows it.
-fn element(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
-    let [_tag, first, rest @ ..] = bytes else { return None };
-    if *first < 0x80 {
-        return rest.split_at_checked(usize::from(*first));
-    }
-    let (digits, rest) = rest.split_at_checked(usize::from(first & 0x7f))?;
-    rest.split_at_checked(digits.iter().fold(0, |length, digit| length << 8 | usize::from(*digit)))
 }

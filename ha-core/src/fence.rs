@@ -101,8 +101,7 @@ impl fmt::Display for Fence {
             out.number(stamp.modified().as_u64());
             out.bytes(stamp.detail());
         }
-        f.write_str(PREFIX)?;
-        out.finish().iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        write!(f, "{PREFIX}{}", hex::encode(out.finish()))
     }
 }
 
@@ -119,9 +118,7 @@ impl FromStr for Fence {
 }
 
 fn read(text: &str) -> Option<Fence> {
-    let digits = text.strip_prefix(PREFIX)?;
-    let byte = |at: usize| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok();
-    let bytes: Vec<u8> = (0..digits.len()).step_by(2).map(byte).collect::<Option<_>>()?;
+    let bytes = hex::decode(text.strip_prefix(PREFIX)?).ok()?;
     let mut from = Reader::new(&bytes);
     let guards: Vec<Condition> =
         (0..from.number()?).map(|_| read_precondition(&mut from)).collect::<Option<_>>()?;

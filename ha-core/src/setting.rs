@@ -3,7 +3,14 @@
 //! The toolkit and its backends, including those in other repositories, read every setting through
 //! these functions. So they all accept the same spellings.
 
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read};
+use std::path::Path;
 use std::time::Duration;
+
+use encoding_rs_io::DecodeReaderBytesBuilder;
+use jiff::SpanRelativeTo;
+use jiff::fmt::friendly::SpanParser;
 
 use crate::error::{Error, ErrorKind};
 use crate::visible::is_invisible;
@@ -40,17 +47,10 @@ pub fn password(text: &str) -> &str {
 
 /// How to write a duration, for messages.
 const EXAMPLES: &str = "write it like 10s, 500ms or 1m30s";
+const NO_DURATION: &str = "a duration has numbers with the units d, h, m, s or ms, in that order";
 
-/// The units of a duration, each with its length in nanoseconds.
-const UNITS: [(&[&str], u128); 5] = [
-    (&["ms", "msec", "msecs", "millis", "millisecond", "milliseconds"], 1_000_000),
-    (&["s", "sec", "secs", "second", "seconds"], 1_000_000_000),
-    (&["m", "min", "mins", "minute", "minutes"], 60 * 1_000_000_000),
-    (&["h", "hr", "hrs", "hour", "hours"], 3_600 * 1_000_000_000),
-    (&["d", "day", "days"], 86_400 * 1_000_000_000),
-];
-
-/// Reads a duration: numbers with their units, the largest unit first, with or without spaces.
+/// Reads a duration: numbers with their units, the largest unit first, with or without spaces. The
+/// last number can have a fraction, unless it counts days.
 ///
 /// ```
 /// use std::time::Duration;
@@ -76,58 +76,63 @@ fn read_duration(text: &str) -> Result<Duration, &'static str> {
     if text.is_empty() {
         return Err("it is empty");
     }
-    let mut rest = text;
-    let mut nanos = 0_u128;
-    let mut smallest = u128::MAX;
-    while !rest.is_empty() {
-        let (number, behind) = split(rest, |c| c.is_ascii_digit() || c == '.');
-        let (unit, behind) = split(behind.trim_start(), char::is_alphabetic);
-        if number.is_empty() {
-            return Err("a duration is a number with its unit");
-        }
-        if unit.is_empty() {
-            return Err("a duration needs a unit");
-        }
-        let length = length_of(unit).ok_or("its unit is none of ms, s, m, h and d")?;
-        if length >= smallest {
-            return Err("its units are not in order, the largest first and each of them once");
-        }
-        nanos = nanos.saturating_add(times(number, length)?);
-        smallest = length;
-        rest = behind.trim_start();
+    if text.ends_with(|c: char| c.is_ascii_digit()) {
+        return Err("a duration needs a unit");
     }
-    u64::try_from(nanos).map(Duration::from_nanos).map_err(|_too_large| "it is longer than 500 years")
-}
-
-/// Splits `text` after the leading characters that satisfy `belongs`.
-fn split(text: &str, belongs: impl Fn(char) -> bool) -> (&str, &str) {
-    text.split_at(text.find(|c| !belongs(c)).unwrap_or(text.len()))
-}
-
-fn length_of(unit: &str) -> Option<u128> {
-    // In other tools a capital `M` means a month.
-    let unit = if unit == "M" { return None } else { unit.to_ascii_lowercase() };
-    UNITS.into_iter().find(|(names, _)| names.contains(&unit.as_str())).map(|(_, length)| length)
-}
-
-/// Multiplies `number`, which may have a fraction, by a unit of `length` nanoseconds.
-fn times(number: &str, length: u128) -> Result<u128, &'static str> {
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
-    let is_number = |digits: &str| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-    if !is_number(whole) || !is_number(fraction) {
-        return Err("it needs a valid number, such as 10 or 1.5");
+    // In other tools a capital `M` means a month, and a comma separates thousands.
+    if text.contains(',') || text.split(|c: char| !c.is_alphabetic()).any(|unit| unit == "M") {
+        return Err(NO_DURATION);
     }
-    // Further digits are less than a nanosecond.
-    let fraction = &fraction[..fraction.len().min(15)];
-    let parse = |digits: &str| digits.parse::<u64>().map_err(|_too_large| "its number is too large");
-    let part =
-        u128::from(parse(fraction)?) * length / 10_u128.pow(u32::try_from(fraction.len()).unwrap_or(0));
-    Ok(u128::from(parse(whole)?) * length + part)
+    let span = SpanParser::new().parse_span(text.to_ascii_lowercase());
+    let length = span.and_then(|span| span.to_duration(SpanRelativeTo::days_are_24_hours()));
+    // The library's errors quote the text.
+    let length = length.map_err(|_quotes_the_text| NO_DURATION)?;
+    let nanos = u64::try_from(length.as_nanos()).map_err(|_out_of_range| "it is negative, or longer than 500 years");
+    nanos.map(Duration::from_nanos)
+}
+
+/// Decodes a file as editors save it. The result is UTF-8 without a byte order mark, also if the file
+/// is UTF-16 with one. The bytes of any other file pass unchanged.
+pub fn decoded(file: impl Read) -> impl BufRead {
+    BufReader::new(DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(file))
+}
+
+/// Reads a whole [`decoded`] file as text.
+///
+/// ```
+/// assert_eq!(ha_core::setting::read_text(&b"\xff\xfeo\0k\0"[..], 100)?, "ok");
+/// # Ok::<_, std::io::Error>(())
+/// ```
+///
+/// # Errors
+/// `FileTooLarge` if the text has more than `most_bytes`, `InvalidData` if it is not UTF-8, and those of
+/// `file`. No error shows the text.
+pub fn read_text(file: impl Read, most_bytes: usize) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    decoded(file).take((most_bytes as u64).saturating_add(1)).read_to_end(&mut bytes)?;
+    if bytes.len() > most_bytes {
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("it has more than {most_bytes} bytes")));
+    }
+    String::from_utf8(bytes).map_err(|error| {
+        let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
+        let line = valid.split(|byte| *byte == b'\n').count();
+        io::Error::new(io::ErrorKind::InvalidData, format!("line {line} is not UTF-8; save it as UTF-8"))
+    })
+}
+
+/// Reads a whole [`decoded`] file whose format prescribes no encoding, such as PEM.
+///
+/// # Errors
+/// If the file cannot be read.
+pub fn read_file(path: &Path) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    decoded(File::open(path)?).read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{duration, password, trimmed};
+    use super::{NO_DURATION, duration, password, read_text, trimmed};
     use std::time::Duration;
 
     #[test]
@@ -175,6 +180,24 @@ mod tests {
     }
 
     #[test]
+    fn a_text_is_the_same_however_an_editor_has_saved_it() {
+        let text = "ä\r\n🚒";
+        let units = || "\u{feff}".encode_utf16().chain(text.encode_utf16());
+        for file in [
+            text.into(),
+            format!("\u{feff}{text}").into_bytes(),
+            units().flat_map(u16::to_le_bytes).collect(),
+            units().flat_map(u16::to_be_bytes).collect(),
+        ] {
+            assert_eq!(read_text(&file[..], text.len()).unwrap(), text, "{file:?}");
+            let error = read_text(&file[..], text.len() - 1).unwrap_err();
+            assert_eq!(error.to_string(), "it has more than 7 bytes");
+        }
+        let error = read_text(&b"a\n\xe4"[..], 9).unwrap_err();
+        assert_eq!(error.to_string(), "line 2 is not UTF-8; save it as UTF-8");
+    }
+
+    #[test]
     fn durations_are_read_as_people_write_them() {
         for (text, millis) in [
             ("0s", 0),
@@ -191,6 +214,8 @@ mod tests {
             ("1h 2m 3s 4ms", 3_723_004),
             ("2m", 120_000),
             ("1d", 86_400_000),
+            ("1D 12H", 129_600_000),
+            ("5 MIN", 300_000),
             ("\"10s\"", 10_000),
         ] {
             assert_eq!(duration(text).unwrap(), Duration::from_millis(millis), "{text}");
@@ -203,26 +228,27 @@ mod tests {
             ("", "empty"),
             ("10", "needs a unit"),
             ("1m30", "needs a unit"),
-            ("s", "a number with its unit"),
-            ("soon", "a number with its unit"),
-            ("-1s", "a number with its unit"),
-            ("+1s", "a number with its unit"),
-            ("PT10S", "a number with its unit"),
-            ("1,5s", "needs a unit"),
-            ("10M", "unit is none of"),
-            ("10 years", "unit is none of"),
-            ("30s1m", "in order"),
-            ("1s1s", "in order"),
-            ("1.2.3s", "it needs a valid number"),
-            (".5s", "it needs a valid number"),
-            ("1.s", "it needs a valid number"),
-            ("99999999999999999999s", "too large"),
-            ("18446744073709551615h", "500 years"),
-            ("١s", "a number with its unit"),
+            ("s", NO_DURATION),
+            ("trustno", NO_DURATION),
+            ("PT10S", NO_DURATION),
+            ("1,500ms", NO_DURATION),
+            ("10M", NO_DURATION),
+            ("10M 5s", NO_DURATION),
+            ("10 years", NO_DURATION),
+            ("1mo", NO_DURATION),
+            ("30s1m", NO_DURATION),
+            ("1s1s", NO_DURATION),
+            ("1.2.3s", NO_DURATION),
+            ("1.5d", NO_DURATION),
+            ("99999999999999999999s", NO_DURATION),
+            ("١s", NO_DURATION),
+            ("-1s", "negative"),
+            ("1s ago", "negative"),
+            ("300000d", "500 years"),
         ] {
             let error = duration(text).unwrap_err().to_string();
             assert!(
-                error.contains(reason) && error.contains("like 10s, 500ms or 1m30s"),
+                error.contains(reason) && error.contains("like 10s, 500ms or 1m30s") && !error.contains("trustno"),
                 "{text:?}: {error}"
             );
         }

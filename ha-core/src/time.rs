@@ -41,35 +41,9 @@ impl Timestamp {
 impl fmt::Display for Timestamp {
     /// Formats as RFC 3339, with milliseconds unless they are zero.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let seconds = self.0 / 1_000;
-        let millis = self.0 % 1_000;
-        let (year, month, day) = date(seconds / 86_400);
-        let hour = seconds / 3_600 % 24;
-        let minute = seconds / 60 % 60;
-        let second = seconds % 60;
-        let fraction = if millis == 0 { String::new() } else { format!(".{millis:03}") };
-        f.pad(&format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}{fraction}Z"))
-    }
-}
-
-/// The year, month and day that is `days` after the start of 1970. The crate `jiff` could do this,
-/// but it is optional.
-fn date(days: u64) -> (u64, u64, u64) {
-    /// The calendar repeats after 400 years.
-    const CYCLE_DAYS: u64 = 146_097;
-    let mut year = 1970 + days / CYCLE_DAYS * 400;
-    let mut day = days % CYCLE_DAYS;
-    loop {
-        let is_leap = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
-        for (month, length) in
-            (1..).zip([31, 28 + u64::from(is_leap), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31])
-        {
-            if day < length {
-                return (year, month, day + 1);
-            }
-            day -= length;
-        }
-        year += 1;
+        let time = jiff::civil::date(1970, 1, 1).at(0, 0, 0, 0).saturating_add(Duration::from_millis(self.0));
+        let digits = if time.millisecond() == 0 { 0 } else { 3 };
+        f.pad(&format!("{time:.digits$}Z"))
     }
 }
 
@@ -143,5 +117,6 @@ mod tests {
         assert_eq!(shown(951_868_799_005), "2000-02-29T23:59:59.005Z");
         assert_eq!(shown(4_107_542_400_000), "2100-03-01T00:00:00Z");
         assert_eq!(shown(253_402_300_799_000), "9999-12-31T23:59:59Z");
+        assert_eq!(shown(u64::MAX), "9999-12-31T23:59:59.999Z");
     }
 }

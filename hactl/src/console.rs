@@ -1,6 +1,5 @@
 //! `hactl console`: serves the page of `ha-console`.
 
-use std::io::Read;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 
@@ -114,12 +113,8 @@ fn read_token(file: &Path) -> Result<Login> {
     let refuse = |reason: &dyn std::fmt::Display| {
         Failure::usage(format_args!("cannot use --token-file {}: {reason}", file.display()))
     };
-    let mut text = String::new();
-    let read =
-        std::fs::File::open(file).and_then(|it| it.take(TOKEN_BYTES as u64 + 1).read_to_string(&mut text));
-    if read.map_err(|error| refuse(&error))? > TOKEN_BYTES {
-        return Err(refuse(&format_args!("it has more than {TOKEN_BYTES} bytes")));
-    }
+    let text = std::fs::File::open(file).and_then(|file| ha::setting::read_text(file, TOKEN_BYTES));
+    let text = text.map_err(|error| refuse(&error))?;
     Login::new(&text).map_err(|error| refuse(&error.reason()))
 }
 

@@ -11,6 +11,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
 use serde::Serialize;
 use serde_json::Value;
+use unicode_width::UnicodeWidthStr;
 
 use crate::failure::{Cause, Failure, Result};
 
@@ -168,12 +169,12 @@ impl Table {
 impl Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let width = |column| {
-            self.rows.iter().filter_map(|row| row.get(column)).map(|it: &String| it.chars().count()).max()
+            self.rows.iter().filter_map(|row| row.get(column)).map(|it: &String| it.width()).max()
         };
         let widths: Vec<usize> = (0..).map_while(width).collect();
         for (number, row) in self.rows.iter().enumerate() {
-            let line: String =
-                row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}  ")).collect();
+            let padded = |(cell, width): (&String, &usize)| format!("{cell}{}  ", " ".repeat(width - cell.width()));
+            let line: String = row.iter().zip(&widths).map(padded).collect();
             write!(f, "{}{}", if number == 0 { "" } else { "\n" }, line.trim_end())?;
         }
         self.notes.iter().try_for_each(|note| write!(f, "\n  {note}"))
@@ -189,6 +190,14 @@ mod tests {
         let mut table = Table::new(&["NAME", "N"]);
         table.row(&[&"a\nb\u{1b}", &1]);
         assert_eq!(table.to_string(), "NAME        N\na\\nb\\u{1b}  1");
+    }
+
+    #[test]
+    fn wide_and_combining_characters_shift_no_column() {
+        let mut table = Table::new(&["NAME", "N"]);
+        table.row(&[&"東京都", &1]);
+        table.row(&[&"a\u{308}", &2]);
+        assert_eq!(table.to_string(), "NAME    N\n東京都  1\na\u{308}       2");
     }
 
     #[test]

@@ -1,7 +1,6 @@
 //! The store's location and this process's identity, from flags, variables and a file, in order.
 
 use std::ffi::OsString;
-use std::io::Read;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -151,20 +150,14 @@ fn listen_address<'de, D: Deserializer<'de>>(field: D) -> std::result::Result<Op
 
 impl File {
     pub(crate) fn read(path: &Path) -> Result<Self> {
-        let refuse =
-            |reason: String| Failure::usage(format_args!("cannot read {}: {reason}", path.display()));
-        let mut bytes = Vec::new();
-        std::fs::File::open(path)
-            .and_then(|file| file.take(FILE_BYTES as u64 + 1).read_to_end(&mut bytes))
-            .map_err(|error| refuse(error.to_string()))?;
-        if bytes.len() > FILE_BYTES {
-            return Err(refuse(format!(
-                "it has more than {FILE_BYTES} bytes; name a TOML configuration file"
-            )));
-        }
-        let text = String::from_utf8(bytes).map_err(|error| refuse(format!("{error}; save it as UTF-8")))?;
+        let text = std::fs::File::open(path).and_then(|file| setting::read_text(file, FILE_BYTES));
+        let text = text.map_err(|error| {
+            let is_too_large = error.kind() == std::io::ErrorKind::FileTooLarge;
+            let advice = if is_too_large { "; name a TOML configuration file" } else { "" };
+            Failure::usage(format_args!("cannot read {}: {error}{advice}", path.display()))
+        })?;
         // A multi-line string would keep its carriage returns, and pass them to a command.
-        Self::parse(&text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+        Self::parse(&text.replace("\r\n", "\n"))
             .map_err(|reason| Failure::usage(format_args!("{}, {reason}", path.display())))
     }
 

@@ -190,10 +190,7 @@ fn literal(value: ValueRef<'_>) -> String {
             let text = released::anonymous(std::str::from_utf8(text).unwrap());
             format!("'{}'", text.replace('\'', "''"))
         }
-        ValueRef::Blob(bytes) => {
-            let digits: String = anonymous(bytes).iter().map(|byte| format!("{byte:02x}")).collect();
-            format!("x'{digits}'")
-        }
+        ValueRef::Blob(bytes) => format!("x'{}'", hex::encode(anonymous(bytes))),
     }
 }
 

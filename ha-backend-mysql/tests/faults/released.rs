@@ -112,5 +112,5 @@ fn bytes_literal(bytes: Vec<u8>) -> String {
     if bytes.iter().all(|byte| (b' '..=b'~').contains(byte)) {
         return Value::Bytes(bytes).as_sql(false);
     }
-    format!("x'{}'", String::from_iter(bytes.iter().map(|byte| format!("{byte:02x}"))))
+    format!("x'{}'", hex::encode(bytes))
 }

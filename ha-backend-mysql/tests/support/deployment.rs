@@ -1,6 +1,5 @@
 //! The server under the suite: which calls meet faults, and how it forgets.
 
-use std::fmt::Write;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -49,8 +48,7 @@ impl Database {
 
     /// Runs `statements` between two commits in `namespace`, which they name as `$space`.
     fn in_namespace(&self, namespace: &Name, statements: &str) {
-        let mut space = String::new();
-        namespace.as_str().bytes().for_each(|byte| write!(space, "{byte:02x}").unwrap());
+        let space = hex::encode(namespace.as_str());
         let script = format!(
             "use app; set wait_timeout = 600; set session transaction isolation level read committed;
              start transaction;

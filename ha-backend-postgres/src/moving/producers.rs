@@ -134,7 +134,7 @@ impl Hooks {
 
     /// The place of the namespace, in hexadecimal.
     fn space(&self) -> String {
-        self.session.inner.places.place(&[]).iter().map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(self.session.inner.places.place(&[]))
     }
 }
 

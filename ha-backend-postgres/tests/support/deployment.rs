@@ -1,6 +1,5 @@
 //! PostgreSQL under the suite: who connects how, which calls meet faults, and how a server forgets.
 
-use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -91,8 +90,7 @@ impl Database {
 
     /// Runs `statements` between two calls in `namespace`, which they name as `$space`.
     fn in_namespace(&self, namespace: &Name, statements: &str) {
-        let mut space = String::new();
-        namespace.as_str().bytes().for_each(|byte| write!(space, "{byte:02x}").unwrap());
+        let space = hex::encode(namespace.as_str());
         let statements = format!("select pg_advisory_xact_lock(ha.hash($space), 0); {statements}");
         self.administer(&statements.replace("$space", &format!("'\\x{space}ff'::bytea")));
     }

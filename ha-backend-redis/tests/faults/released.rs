@@ -229,7 +229,7 @@ fn load(server: &Member, dump: &str) {
             head[48..102].copy_from_slice(history.as_bytes());
             head[118..158].copy_from_slice(value("run_id").as_bytes());
         }
-        let digits: Vec<String> = command.iter().map(|word| hexadecimal(word)).collect();
+        let digits: Vec<String> = command.iter().map(hex::encode).collect();
         let words = ["EVAL", TELL, "0"].into_iter().chain(digits.iter().map(String::as_str));
         server.tell(&words.collect::<Vec<_>>());
     }
@@ -262,7 +262,7 @@ fn commands(server: &Member) -> String {
     for key in keys {
         let rows = |command: &str, arguments: &[&str], width: usize| -> Vec<Vec<Vec<u8>>> {
             let found = server.tell(&[&["EVAL", ASK, "0", command, &key], arguments].concat());
-            found.chunks(width).map(|row| row.iter().map(|digits| bytes(digits)).collect()).collect()
+            found.chunks(width).map(|row| row.iter().map(|digits| hex::decode(digits).unwrap()).collect()).collect()
         };
         let (make, mut rows) = match server.tell(&["TYPE", &key])[0].as_str() {
             "hash" => ("HSET", rows("HGETALL", &[], 2)),
@@ -284,12 +284,4 @@ fn commands(server: &Member) -> String {
         }
     }
     lines
-}
-
-fn hexadecimal(word: &[u8]) -> String {
-    word.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-fn bytes(digits: &str) -> Vec<u8> {
-    (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(&digits[at..at + 2], 16).unwrap()).collect()
 }

@@ -10,6 +10,7 @@
 //! it. The backend trusts no read on a connection before a write has succeeded there.
 
 use std::collections::VecDeque;
+use std::fs::File;
 use std::future::poll_fn;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -24,7 +25,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use ha_core::backend::lock;
 use ha_core::runtime::{BoxFuture, ForkGuard};
 use ha_core::tls::TlsFiles;
-use ha_core::{Error, ErrorKind};
+use ha_core::{Error, ErrorKind, setting};
 use spawns_core::{Spawn, Task};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::unconstrained;
@@ -452,7 +453,9 @@ pub(crate) fn load_tls(files: &TlsFiles, operation: &'static str) -> Result<zk::
     let unusable = |path: &Path, error: &dyn std::fmt::Display| {
         Error::new(ErrorKind::InvalidInput, operation).because(format_args!("{}: {error}", path.display()))
     };
-    let read = |path: &Path| std::fs::read_to_string(path).map_err(|error| unusable(path, &error));
+    let read = |path: &Path| {
+ File::open(path).and_then(|file| setting::read_text(file, usize::MAX)).map_err(|error| unusable(path, &error))
+};
     let mut options = zk::TlsOptions::new();
     if let Some(ca) = &files.ca {
         options = options.with_pem_ca(&read(ca)?).map_err(|error| unusable(ca, &error))?;

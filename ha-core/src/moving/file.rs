@@ -27,7 +27,6 @@ use crate::time::Timestamp;
 pub(super) const VERSION: u32 = 1;
 /// The longest line. The values of the six stores have at most 64 KiB.
 const LINE_BYTES: u64 = 16 << 20;
-const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -122,7 +121,7 @@ impl FileReader {
             Err(error) if error.kind() != ErrorKind::Corrupt => return Err(error),
             _ => {
                 return Err(
-                    lines.damaged("it is empty, is not an export, or is compressed or converted to UTF-16")
+                    lines.damaged("it is empty, is not an export, or is compressed")
                 );
             }
         };
@@ -203,7 +202,7 @@ impl Lines {
         if !self.read(file)? {
             return Err(self.damaged("the file ends there, so it is truncated"));
         }
-        let line = self.buffer.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&self.buffer).trim_ascii();
+        let line = self.buffer.trim_ascii();
         self.digest.update(line);
         self.digest.update(b"\n");
         serde_json::from_slice(line).map_err(|_invalid| self.damaged("the line is damaged or truncated"))

@@ -23,7 +23,8 @@ fn batches(random: &mut Random) -> Vec<Batch> {
     batches.into_values().collect()
 }
 
-fn read(mut file: &[u8]) -> Result<(Header, Vec<Batch>, End), Error> {
+fn read(file: &[u8]) -> Result<(Header, Vec<Batch>, End), Error> {
+    let mut file = crate::setting::decoded(file);
     let (mut reader, mut batches) = (FileReader::begin(&mut file)?, Vec::new());
     while let Some(batch) = reader.next(&mut file)? {
         batches.push(batch);

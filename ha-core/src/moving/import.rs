@@ -1,6 +1,6 @@
 //! Stores a [file](super::file): the restore of a backup, or the second half of a [move](super::protocol).
 
-use std::io::{BufRead, Seek};
+use std::io::{self, BufRead, Read, Seek};
 use std::sync::Mutex;
 
 use serde::Serialize;
@@ -10,12 +10,13 @@ use super::checks::{self, Obstacles};
 use super::file::{self, FileReader, Header};
 use super::ledger::{Arrival, Copying, Namespace, Purpose};
 use super::link::Access;
-use super::read::{Batch, Reader};
+use super::read::Reader;
 use super::run::Run;
 use super::target::{Incoming, Status, Target};
 use super::write::Writer;
 use super::{Endpoint, Progress, Summary};
 use crate::error::{Error, ErrorKind};
+use crate::setting::decoded;
 use crate::sync::lock;
 use crate::time::Timestamp;
 use crate::token::Token;
@@ -93,6 +94,7 @@ struct Contents {
 
 impl Contents {
     fn read(file: &mut impl BufRead, report: impl Fn(u64)) -> Result<Self, Error> {
+        let file = &mut decoded(file);
         let mut reader = FileReader::begin(file)?;
         let mut census = Census::default();
         while let Some(batch) = reader.next(file)? {
@@ -255,9 +257,11 @@ impl<R: BufRead + Seek> Import<R> {
     }
 
     async fn copy(&self, target: &mut Target<'_>) -> Result<(), Error> {
-        let mut reader = self.begin_reading()?;
+        rewind(&mut *lock(&self.file))?;
+        let file = &mut decoded(Locking(&self.file));
+        let mut reader = FileReader::begin(file)?;
         let mut writer = Writer::begin(target, self.contents.sha1.clone()).await?;
-        while let Some(batch) = self.next_batch(&mut reader)? {
+        while let Some(batch) = reader.next(file)? {
             writer.write(batch).await?;
         }
         writer.commit().await
@@ -266,15 +270,14 @@ impl<R: BufRead + Seek> Import<R> {
     fn last_token(&self) -> u64 {
         self.options.token_base.unwrap_or(self.contents.last_token)
     }
+}
 
-    fn begin_reading(&self) -> Result<FileReader, Error> {
-        let mut file = lock(&self.file);
-        rewind(&mut *file)?;
-        FileReader::begin(&mut *file)
-    }
+/// Locks the file for each read, so that a reader can be kept across an await.
+struct Locking<'a, R>(&'a Mutex<R>);
 
-    fn next_batch(&self, reader: &mut FileReader) -> Result<Option<Batch>, Error> {
-        reader.next(&mut *lock(&self.file))
+impl<R: Read> Read for Locking<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        lock(self.0).read(buffer)
     }
 }
 

@@ -57,6 +57,13 @@ impl TlsClient {
 pub struct TlsStream(Infallible);
 
 impl TlsStream {
+    /// The object identifier of the algorithm that has signed the server's certificate, such as
+    /// `1.2.840.10045.4.3.2`. Channel binding depends on it.
+    #[must_use]
+    pub fn signature_algorithm(&self) -> Option<String> {
+        match self.0 {}
+    }
+
     /// The server's certificate in DER.
     #[must_use]
     pub fn server_certificate(&self) -> Option<&[u8]> {

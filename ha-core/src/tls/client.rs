@@ -19,11 +19,14 @@ use rustls::{ClientConfig, DigitallySignedStruct, InvalidMessage, RootCertStore,
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
+use x509_cert::certificate::{CertificateInner, Raw};
+use x509_cert::der::Decode;
 
-use super::revocation::{self, Revocation};
+use super::revocation::{self, List, Revocation};
 use super::system::system_roots;
 use super::{TlsFiles, TlsOptions, TlsVersion, Verification};
 use crate::error::{Error, ErrorKind};
+use crate::setting;
 
 pub(super) fn ensure_default_provider(operation: &'static str) -> Result<(), Error> {
     if CryptoProvider::get_default().is_none() {
@@ -89,7 +92,7 @@ impl TlsClient {
         };
         let mut config = match (&files.certificate, &files.key) {
             (Some(certificate), Some(key)) => {
-                let read = PrivateKeyDer::from_pem_file(key).map_err(|error| reader.unusable(key, error))?;
+                let read = PrivateKeyDer::from_pem_slice(&reader.read(key)?).map_err(|error| reader.unusable(key, error))?;
                 builder.with_client_auth_cert(reader.certificates(certificate)?, read).map_err(|error| {
                     reader.refuse("the certificate and the key do not belong together", error)
                 })?
@@ -156,6 +159,14 @@ impl fmt::Debug for TlsClient {
 pub struct TlsStream(Box<tokio_rustls::client::TlsStream<TcpStream>>);
 
 impl TlsStream {
+    /// The object identifier of the algorithm that has signed the server's certificate, such as
+    /// `1.2.840.10045.4.3.2`. Channel binding depends on it.
+    #[must_use]
+    pub fn signature_algorithm(&self) -> Option<String> {
+        let certificate = CertificateInner::<Raw>::from_der(self.server_certificate()?).ok()?;
+        Some(certificate.signature_algorithm().oid.to_string())
+    }
+
     /// The server's certificate in DER, to which a login can bind itself.
     #[must_use]
     pub fn server_certificate(&self) -> Option<&[u8]> {
@@ -279,8 +290,9 @@ impl Reader {
         let mut intermediates = Vec::new();
         if let Some(ca) = &files.ca {
             let authorities = self.certificates(ca)?;
-            for certificate in authorities.iter().cloned() {
-                if revocation::is_intermediate(&certificate, &authorities) {
+            let kinds = revocation::are_intermediate(&authorities).map_err(|error| self.unusable(ca, error))?;
+            for (certificate, is_intermediate) in authorities.into_iter().zip(kinds) {
+                if is_intermediate {
                     intermediates.push(certificate);
                 } else {
                     roots.add(certificate).map_err(|error| self.unusable(ca, error))?;
@@ -300,29 +312,36 @@ impl Reader {
         })
     }
 
-    fn revocation_lists(&self, path: &Path) -> Result<Vec<CertificateRevocationListDer<'static>>, Error> {
+    fn revocation_lists(&self, path: &Path) -> Result<Vec<List>, Error> {
         let read: Result<Vec<_>, _> =
-            CertificateRevocationListDer::pem_file_iter(path).and_then(Iterator::collect);
+            CertificateRevocationListDer::pem_slice_iter(&self.read(path)?).collect();
         let found = read.map_err(|error| self.unusable(path, error))?;
         if found.is_empty() {
             return Err(self.about(path).because("there is no revocation list in it, in PEM"));
         }
-        if found.iter().any(|list| revocation::has_version_1(list)) {
-            return Err(self.about(path).because(
+        let refusal = |error| {
+            if !revocation::is_of_version_1(&error) {
+                return self.unusable(path, error);
+            }
+            self.about(path).because(
                 "it has a revocation list of version 1, which this client cannot check; issue one of \
                  version 2, as `openssl ca` does if its configuration has `crlnumber`",
-            ));
-        }
-        Ok(found)
+            )
+        };
+        found.into_iter().map(List::parse).collect::<Result<_, _>>().map_err(refusal)
     }
 
     fn certificates(&self, path: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
-        let read: Result<Vec<_>, _> = CertificateDer::pem_file_iter(path).and_then(Iterator::collect);
+        let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&self.read(path)?).collect();
         let found = read.map_err(|error| self.unusable(path, error))?;
         if found.is_empty() {
             return Err(self.about(path).because("there is no certificate in it"));
         }
         Ok(found)
+    }
+
+    fn read(&self, path: &Path) -> Result<Vec<u8>, Error> {
+        setting::read_file(path).map_err(|error| self.unusable(path, error))
     }
 
     fn about(&self, path: &Path) -> Error {

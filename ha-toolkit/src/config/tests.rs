@@ -112,7 +112,7 @@ fn what_a_file_says_wrongly_is_refused_and_its_field_named() {
             "`ttl`: invalid type: integer `10`, expected a number with its unit, in quotes, like \"10s\"",
         ),
         (r#"{ "ttl": "10" }"#, "`ttl`: a duration needs a unit; write it like 10s"),
-        (r#"{ "ttl": "1ns" }"#, "`ttl`: its unit is none of"),
+        (r#"{ "ttl": "1mo" }"#, "`ttl`: a duration has numbers with the units"),
         (r#"{ "connect_timeout": "soon" }"#, "`connect_timeout`: "),
         (r#"{ "node": "" }"#, "`node`: a name must not be empty"),
         (r#"{ "node": 7 }"#, "`node`: invalid type"),

@@ -7,12 +7,12 @@ use std::time::Duration;
 use futures_util::{Stream, stream};
 use ha::election::{Election, LeaderObserver};
 use ha::inspect::{TaskInfo, TaskState};
-use ha::metrics::Kind::{Counter, Gauge};
+use ha::backend::lock;
 use ha::{Coordinator, probe};
+use metrics_exporter_prometheus::formatting::sanitize_label_value;
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
-use super::recorder::{head, labels, lock};
 use crate::clock::{self, Backoff, Instant};
 
 /// How long after a failure a task counts as restarted. This is the longest restart backoff.
@@ -247,11 +247,11 @@ impl Board {
 
     pub(super) fn metrics(&self) -> String {
         let (reports, mut text) = (lock(&self.0), String::new());
-        text += &head("hactl_info", Gauge, "1, with the version as a label");
+        text += &head("hactl_info", "1, with the version as a label");
         text += concat!("hactl_info{version=\"", env!("CARGO_PKG_VERSION"), "\"} 1\n");
         let Some(node) = &reports.node else { return text };
         for Metric { name, description, value } in METRICS {
-            text += &head(name, if name.ends_with("_total") { Counter } else { Gauge }, description);
+            text += &head(name, description);
             for (task_name, task) in &reports.tasks {
                 let task_name = task_name.as_str();
                 let labels =
@@ -261,6 +261,16 @@ impl Board {
         }
         text
     }
+}
+
+/// The header lines of a metric.
+fn head(name: &str, description: &str) -> String {
+    let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
+    format!("# HELP {name} {description}\n# TYPE {name} {kind}\n")
+}
+
+fn labels(pairs: [(&str, &str); 3]) -> String {
+    pairs.map(|(name, value)| format!("{name}=\"{}\"", sanitize_label_value(value))).join(",")
 }
 
 fn connecting() -> (u16, Value) {

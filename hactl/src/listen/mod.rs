@@ -4,7 +4,6 @@
 //! any response proves that this thread is making progress.
 
 mod board;
-mod recorder;
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -17,6 +16,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
+use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
@@ -25,7 +25,6 @@ pub(crate) use board::{Board, Entry, Kind};
 
 use crate::failure::{Failure, Result};
 use crate::output;
-use recorder::Recorder;
 
 /// The connection limit. A new connection beyond it closes the oldest, so idle clients can neither
 /// use up the descriptors that commands need nor lock out a probe.
@@ -65,7 +64,7 @@ pub(crate) struct Server {
 #[derive(Clone, Debug)]
 struct Answers {
     board: Board,
-    recorder: Recorder,
+    metrics: PrometheusHandle,
 }
 
 impl Server {
@@ -81,7 +80,7 @@ impl Server {
         })?;
         tracing::info!("listening on http://{}", listener.local_addr().unwrap_or(address));
         board.open();
-        Ok(Self { listener, answers: Answers { board: board.clone(), recorder: Recorder::install() } })
+        Ok(Self { listener, answers: Answers { board: board.clone(), metrics: record_metrics()? } })
     }
 
     /// Serves requests for as long as it is polled.
@@ -102,6 +101,25 @@ impl Server {
             tokio::task::yield_now().await;
         }
     }
+}
+
+/// Installs the recorder of the library's metrics. A process has one server, so this runs once.
+fn record_metrics() -> Result<PrometheusHandle> {
+    /// The upper bounds of the buckets, in seconds. They cover both requests and terms.
+    const BOUNDS: [f64; 13] = [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0, 60.0, 3_600.0];
+    const UPKEEP: Duration = Duration::from_secs(5);
+    let installed = PrometheusBuilder::new().set_buckets(&BOUNDS).and_then(PrometheusBuilder::install_recorder);
+    let metrics = installed.map_err(Failure::own("record metrics"))?;
+    ha::metrics::describe();
+    // Without a scraper, the samples of the histograms would pile up.
+    let samples = metrics.clone();
+    tokio::spawn(async move {
+        loop {
+            tokio::time::sleep(UPKEEP).await;
+            samples.run_upkeep();
+        }
+    });
+    Ok(metrics)
 }
 
 impl Answers {
@@ -130,7 +148,7 @@ impl Answers {
             "/health" => document(self.board.health()),
             "/leader" => document(self.board.leader(None)),
             "/metrics" => {
-                let text = self.recorder.render() + &self.board.metrics();
+                let text = self.metrics.render() + &self.board.metrics();
                 response(200, "text/plain; version=0.0.4; charset=utf-8", text)
             }
             _ => document((404, json!({ "error": "there is no such path", "paths": PATHS }))),

@@ -1,7 +1,7 @@
 //! Reads a file with one name on each line, and notices one that was written in another form.
 
 use std::fs::File;
-use std::io::Read;
+use std::io::{ErrorKind, Read};
 use std::path::Path;
 
 use ha::partition::Names;
@@ -10,7 +10,7 @@ use crate::failure::{Failure, Result};
 use crate::settings::name;
 
 /// More than the longest list takes.
-const FILE_BYTES: u64 = 16 << 20;
+const FILE_BYTES: usize = 16 << 20;
 
 #[derive(Debug, Default)]
 pub(super) struct NameFile {
@@ -23,7 +23,7 @@ impl NameFile {
     pub(super) fn read(path: &Path) -> Result<Self> {
         let refuse = |why: String| Failure::usage(format_args!("cannot read names from {path:?}: {why}"));
         let text = read_text(path).map_err(refuse)?.replace("\r\n", "\n");
-        let lines = text.split(['\n', '\r']).map(|line| line.trim_start_matches('\u{feff}').trim());
+        let lines = text.split(['\n', '\r']).map(str::trim);
         let lines = Vec::from_iter(lines.zip(1..).filter(|(line, _)| !line.is_empty()));
         let form = form_of(&Vec::from_iter(lines.iter().map(|(line, _)| *line)));
         let hint = form.map(|form| format!("; the file looks like {form}, but needs one name on each line"));
@@ -40,13 +40,13 @@ fn read_text(path: &Path) -> std::result::Result<String, String> {
         Some("-") => Box::new(std::io::stdin()),
         _ => Box::new(File::open(path).map_err(|error| error.to_string())?),
     };
-    let mut bytes = Vec::new();
-    if input.take(FILE_BYTES).read_to_end(&mut bytes).map_err(|error| error.to_string())? as u64 == FILE_BYTES
-    {
-        return Err(format!("it is too long; a list has at most {} names", Names::MAX));
+    match ha::setting::read_text(input, FILE_BYTES) {
+        Ok(text) if text.contains('\0') => Err("it is not text; save it as UTF-8".to_owned()),
+        Err(error) if error.kind() == ErrorKind::FileTooLarge => {
+            Err(format!("it is too long; a list has at most {} names", Names::MAX))
+        }
+        read => read.map_err(|error| error.to_string()),
     }
-    let text = String::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-    text.ok_or_else(|| "it is not UTF-8 text; save it in that encoding".to_owned())
 }
 
 /// Guesses the form of a file from its `lines`, which are trimmed and not empty.

@@ -312,12 +312,16 @@ fn result(id: &str, output: &[u8]) -> Option<JsonText> {
     if output.len() > json_text::MOST_BYTES {
         return None;
     }
-    let text = String::from_utf8_lossy(output);
-    let json: JsonText = serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()?;
-    if let Err(error) = std::str::from_utf8(output) {
-        tracing::warn!("item {id:?} is done without its result: {error}; let the command print UTF-8");
-        return None;
-    }
+    let text = match ha::setting::read_text(output, usize::MAX) {
+        Ok(text) => text,
+        Err(error) => {
+            // Output that is not meant as JSON is no result, in any encoding.
+            serde_json::from_str::<JsonText>(&String::from_utf8_lossy(output)).ok()?;
+            tracing::warn!("item {id:?} is done without its result: {error}; let the command print UTF-8");
+            return None;
+        }
+    };
+    let json: JsonText = serde_json::from_str(&text).ok()?;
     if let Err(error) = json_text::check(&json) {
         tracing::warn!("item {id:?} is done without its result: {error}");
         return None;

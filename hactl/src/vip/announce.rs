@@ -5,6 +5,8 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::os::fd::{AsRawFd, OwnedFd};
 
+use etherparse::icmpv6::{NdpOptionType, NeighborAdvertisementHeader};
+use etherparse::{ArpEthIpv4Packet, ArpOperation, Icmpv6Type, PacketBuilder};
 use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockType, sendto, socket};
 
 use super::Vip;
@@ -12,12 +14,9 @@ use super::link::{Link, setting};
 
 type Mac = [u8; 6];
 
-const ARP_REQUEST: u8 = 1;
-const ARP_REPLY: u8 = 2;
-const FLAG_ROUTER: u8 = 0x80;
-const FLAG_OVERRIDE: u8 = 0x20;
-const ICMP_V6: u8 = 58;
+const BROADCAST: Mac = [0xff; 6];
 const ALL_NODES: Ipv6Addr = Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
+const ALL_NODES_MAC: Mac = [0x33, 0x33, 0, 0, 0, 1];
 
 /// A send-only packet socket. It stays open, because closing one takes milliseconds.
 #[derive(Debug)]
@@ -36,8 +35,8 @@ impl Announcer {
         let forwards = || setting(&vip.interface, "ipv6", "forwarding") == Some(true);
         let frames = match vip.ip {
             // Some devices accept only requests, and others only replies.
-            IpAddr::V4(ip) => vec![arp(ARP_REQUEST, mac, ip), arp(ARP_REPLY, mac, ip)],
-            IpAddr::V6(ip) => vec![advertisement(mac, ip, forwards())],
+            IpAddr::V4(ip) => vec![arp(ArpOperation::REQUEST, mac, ip)?, arp(ArpOperation::REPLY, mac, ip)?],
+            IpAddr::V6(ip) => vec![advertisement(mac, ip, forwards())?],
         };
         for frame in frames {
             sendto(self.0.as_raw_fd(), &frame, &device, MsgFlags::empty())?;
@@ -47,33 +46,33 @@ impl Announcer {
 }
 
 /// Builds a gratuitous ARP broadcast (RFC 5227).
-fn arp(operation: u8, mac: Mac, ip: Ipv4Addr) -> Vec<u8> {
-    let ethernet = [&[0xff; 6][..], &mac, &[0x08, 0x06]].concat();
-    let ipv4_over_ethernet = [0, 1, 0x08, 0x00, 6, 4];
-    let target = if operation == ARP_REPLY { mac } else { [0; 6] };
-    [&ethernet[..], &ipv4_over_ethernet, &[0, operation], &mac, &ip.octets(), &target, &ip.octets()].concat()
+fn arp(operation: ArpOperation, mac: Mac, ip: Ipv4Addr) -> io::Result<Vec<u8>> {
+    let packet = ArpEthIpv4Packet {
+        operation,
+        sender_mac: mac,
+        sender_ipv4: ip.octets(),
+        target_mac: if operation == ArpOperation::REPLY { mac } else { [0; 6] },
+        target_ipv4: ip.octets(),
+    };
+    let mut frame = Vec::new();
+    PacketBuilder::ethernet2(mac, BROADCAST).arp(packet.into()).write(&mut frame).map_err(io::Error::other)?;
+    Ok(frame)
 }
 
 /// Builds an unsolicited neighbour advertisement that overrides cached entries (RFC 4861).
 ///
 /// Hosts drop their default route via a router that omits the router flag (section 7.2.5).
-fn advertisement(mac: Mac, ip: Ipv6Addr, is_router: bool) -> Vec<u8> {
-    let flags = [if is_router { FLAG_ROUTER | FLAG_OVERRIDE } else { FLAG_OVERRIDE }, 0, 0, 0];
-    let (kind, target_link_address) = ([136, 0, 0, 0], [2, 1]);
-    let mut message = [&kind[..], &flags, &ip.octets(), &target_link_address, &mac].concat();
-    let (length, addresses) = (32, [ip.octets(), ALL_NODES.octets()].concat());
-    let sum = checksum(&[&addresses[..], &[0, length, 0, ICMP_V6], &message].concat());
-    message[2..4].copy_from_slice(&sum.to_be_bytes());
-    let ethernet = [&[0x33, 0x33, 0, 0, 0, 1][..], &mac, &[0x86, 0xdd]].concat();
-    let header = [0x60, 0, 0, 0, 0, length, ICMP_V6, 255];
-    [&ethernet[..], &header, &addresses, &message].concat()
-}
-
-/// The internet checksum (RFC 1071) of an even number of bytes.
-fn checksum(bytes: &[u8]) -> u16 {
-    let words = bytes.chunks_exact(2).map(|pair| u16::from_be_bytes([pair[0], pair[1]]));
-    !words.fold(0, |sum: u16, word| {
-        let (sum, carry) = sum.overflowing_add(word);
-        sum + u16::from(carry)
-    })
+fn advertisement(mac: Mac, ip: Ipv6Addr, is_router: bool) -> io::Result<Vec<u8>> {
+    // A host accepts the message only with this hop limit.
+    const NOT_ROUTED: u8 = 255;
+    let flags = NeighborAdvertisementHeader { router: is_router, solicited: false, r#override: true };
+    // The length of an option counts in units of eight bytes.
+    let option = [NdpOptionType::TARGET_LINK_LAYER_ADDRESS.0, 1];
+    let mut frame = Vec::new();
+    PacketBuilder::ethernet2(mac, ALL_NODES_MAC)
+        .ipv6(ip.octets(), ALL_NODES.octets(), NOT_ROUTED)
+        .icmpv6(Icmpv6Type::NeighborAdvertisement(flags))
+        .write(&mut frame, &[&ip.octets()[..], &option, &mac].concat())
+        .map_err(io::Error::other)?;
+    Ok(frame)
 }

@@ -373,11 +373,11 @@ fn a_node_that_never_reports_and_bad_input_are_said_clearly(site: &Site) {
         failure(site, "wait packs --expect 'a, box-9' --timeout 0s", 6, "box-9: it has never reported");
     assert_eq!(states(&report), "a current 1, box-9 absent null");
 
-    fs::write(site.path("utf-16"), b"\xff\xfev\x002\x00").unwrap();
+    fs::write(site.path("latin-1"), b"v\xe4").unwrap();
     site.write("twice.toml", "[[install]]\nrollout = 'x'\nstate = 'x'\ncommand = 'true'\n[[install]]\nrollout = 'x'\nstate = 'y'\ncommand = 'true'");
     for (line, code, words) in [
         ("rollout publish packs", 2, "the value is empty"),
-        ("rollout publish packs --file utf-16", 2, "save it as UTF-8"),
+        ("rollout publish packs --file latin-1", 2, "save it as UTF-8"),
         ("rollout publish packs --file /dev/zero", 2, "publish a reference"),
         ("rollout back packs", 1, "no version of \"packs\" before 1 was complete"),
         ("rollout delete packs", 1, "stop all its nodes first"),

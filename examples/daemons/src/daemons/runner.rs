@@ -147,7 +147,7 @@ async fn permit(
     let mut name = format!("action.{}", execution.action);
     if let Some(value) = action.per.as_ref().and_then(|pointer| execution.input.pointer(pointer)) {
         name.push('.');
-        name.extend(Sha256::digest(value.to_string())[..8].iter().map(|byte| format!("{byte:02x}")));
+        name.push_str(&hex::encode(&Sha256::digest(value.to_string())[..8]));
     }
     let semaphore = task.service.node.semaphore(&name, permits.get())?;
     if action.when_full == WhenFull::Cancel {

@@ -371,7 +371,7 @@ impl<'a> Owner<'a> {
         let id = payload.get("id").map(|id| id.as_str().map_or_else(|| id.to_string(), str::to_owned));
         let name = match &id {
             Some(id) if check_name("", id).is_ok() => id.clone(),
-            Some(id) => Sha256::digest(id).iter().map(|byte| format!("{byte:02x}")).collect(),
+            Some(id) => hex::encode(Sha256::digest(id)),
             None => format!("{}-{:016x}", writer.token, self.service.node.runtime().random()),
         };
         let trigger = Trigger { id: format!("{}:{name}", self.kind), kind: self.kind.clone(), payload };

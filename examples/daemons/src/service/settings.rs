@@ -174,7 +174,7 @@ impl TryFrom<String> for Span {
 }
 
 fn digest(text: &str) -> String {
-    Sha256::digest(text)[..8].iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&Sha256::digest(text)[..8])
 }
 
 fn variable(flag: &str) -> String {

@@ -1,7 +1,6 @@
 //! Logging in by SASL with DIGEST-MD5 (RFC 2831), as ZooKeeper's servers do it.
 
 use std::collections::hash_map::RandomState;
-use std::fmt::Write;
 use std::hash::{BuildHasher, Hasher};
 
 use ha_core::Secret;
@@ -42,9 +41,9 @@ fn respond_as(
         .finalize();
     let session = Md5::new().chain_update(secret).chain_update(format!(":{nonce}:{own_nonce}")).finalize();
     let proof = |method: &str| {
-        let method = hex(&Md5::digest(format!("{method}:{service}")));
-        let text = format!("{}:{nonce}:{COUNT}:{own_nonce}:auth:{method}", hex(&session));
-        hex(&Md5::digest(text))
+        let method = hex::encode(Md5::digest(format!("{method}:{service}")));
+        let text = format!("{}:{nonce}:{COUNT}:{own_nonce}:auth:{method}", hex::encode(session));
+        hex::encode(Md5::digest(text))
     };
     let token = format!(
         "charset=utf-8,username=\"{}\",realm=\"{}\",nonce=\"{}\",nc={COUNT},cnonce=\"{own_nonce}\",\
@@ -90,14 +89,6 @@ fn latin(text: &str) -> Vec<u8> {
     let latin: Result<Vec<u8>, _> =
         text.chars().map(|character| u8::try_from(u32::from(character))).collect();
     latin.unwrap_or_else(|_| text.as_bytes().to_vec())
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::with_capacity(2 * bytes.len()), |mut text, byte| {
-        // Writing to a string cannot fail.
-        write!(text, "{byte:02x}").ok();
-        text
-    })
 }
 
 /// A text that a server cannot predict. The operating system keys the standard library's hashers.

@@ -10,7 +10,6 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::io::Read;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -38,7 +37,7 @@ const STUCK_AFTER: Duration = Duration::from_secs(30);
 /// The most calls that run at once. A thread that is stuck cannot be ended.
 const CALLS_MAX: usize = 4;
 /// A password file that is longer holds something else.
-const FILE_BYTES: u64 = 64 * 1024;
+const FILE_BYTES: usize = 64 * 1024;
 
 type Cause = Box<dyn std::error::Error + Send + Sync>;
 /// Gets the password. Its argument completes when the call counts as stuck.
@@ -377,12 +376,7 @@ impl Drop for Running {
 }
 
 fn read(path: &Path) -> std::io::Result<String> {
-    let mut text = String::new();
-    std::fs::File::open(path)?.take(FILE_BYTES + 1).read_to_string(&mut text)?;
-    if text.len() as u64 > FILE_BYTES {
-        return Err(std::io::Error::other("it is longer than any password"));
-    }
-    Ok(text)
+    setting::read_text(std::fs::File::open(path)?, FILE_BYTES)
 }
 
 fn parse(text: &str) -> Option<Secret> {

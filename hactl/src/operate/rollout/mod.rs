@@ -290,37 +290,29 @@ async fn find(rollout: &Rollout<'_>, number: Option<u64>) -> Result<Version> {
 }
 
 fn read_value(argument: Option<String>, file: Option<PathBuf>) -> Result<String> {
-    let read = |source: &mut dyn Read| {
-        let mut bytes = Vec::new();
-        source.take(VALUE_BYTES as u64 + 1).read_to_end(&mut bytes).map(|_| bytes)
-    };
-    let bytes = match (argument, file.filter(|file| file.as_os_str() != "-")) {
-        (Some(value), _) => value.into_bytes(),
-        (None, Some(file)) => std::fs::File::open(&file)
-            .and_then(|mut file| read(&mut file))
-            .map_err(|error| Failure::usage(format_args!("cannot read {}: {error}", file.display())))?,
+    let source: Box<dyn Read> = match (&argument, file.filter(|file| file.as_os_str() != "-")) {
+        (Some(value), _) => Box::new(value.as_bytes()),
+        (None, Some(file)) => Box::new(
+            std::fs::File::open(&file)
+                .map_err(|error| Failure::usage(format_args!("cannot read {}: {error}", file.display())))?,
+        ),
         (None, None) if std::io::stdin().is_terminal() => {
             return Err(Failure::usage(
                 "no value is given; pass it as an argument, with --file, or through a pipe",
             ));
         }
-        (None, None) => read(&mut std::io::stdin()).map_err(Failure::own("read standard input"))?,
+        (None, None) => Box::new(std::io::stdin()),
     };
-    text(&bytes).map_err(|reason| Failure::usage(format_args!("nothing was published: {reason}")))
-}
-
-/// Decodes the value, without the byte order mark that some editors add.
-fn text(bytes: &[u8]) -> std::result::Result<String, &'static str> {
-    if bytes.len() > VALUE_BYTES {
-        return Err("the value has more than 64 KiB; publish a reference instead, such as a URL or a commit");
-    }
-    let text = str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-    let text = text.ok_or("the value is not UTF-8 text; save it as UTF-8, or publish a reference to it")?;
-    let text = text.trim_start_matches('\u{feff}');
-    if text.trim().is_empty() {
-        return Err("the value is empty; check the command or the file that it comes from");
-    }
-    Ok(text.to_owned())
+    let reason = match ha::setting::read_text(source, VALUE_BYTES) {
+        Ok(text) if text.contains('\0') => "the value is not text; save it as UTF-8, or publish a reference to it",
+        Ok(text) if text.trim().is_empty() => "the value is empty; check the command or the file that it comes from",
+        Ok(text) => return Ok(text),
+        Err(error) if error.kind() == std::io::ErrorKind::FileTooLarge => {
+            "the value has more than 64 KiB; publish a reference instead, such as a URL or a commit"
+        }
+        Err(error) => &format!("cannot read the value: {error}"),
+    };
+    Err(Failure::usage(format_args!("nothing was published: {reason}")))
 }
 
 fn pace(text: &str) -> std::result::Result<Pace, String> {

@@ -3,6 +3,7 @@
 use std::io::{BufRead, Read};
 use std::time::Duration;
 
+use ha::setting::{decoded, read_text, trimmed};
 use ha::work_set::{Headers, Item, Replaced, WorkSet};
 use serde::Deserialize;
 use serde_json::json;
@@ -172,14 +173,14 @@ impl Add {
     fn payload(&self) -> Result<JsonText> {
         let text = match self.payload.as_deref() {
             None => return Ok(json_text::null()),
-            Some("-") => String::from_utf8(read_input(LINE_BYTES)?)
-                .map_err(|error| Failure::usage(format_args!("the payload is not UTF-8: {error}")))?,
-            Some(text) => text.to_owned(),
+            Some("-") => read_text(&read_input(LINE_BYTES)?[..], usize::MAX),
+            Some(text) => read_text(text.as_bytes(), usize::MAX),
         };
+        let text = text.map_err(|error| Failure::usage(format_args!("cannot read the payload: {error}")))?;
         if self.text {
             return Ok(json_text::of(&text.into()));
         }
-        let json = serde_json::from_str::<JsonText>(text.trim_start_matches('\u{feff}'));
+        let json = serde_json::from_str::<JsonText>(&text);
         json.and_then(|json| json_text::check(&json).map(|()| json)).map_err(|error| {
             Failure::usage(format_args!("the payload is not JSON ({error}); add --text to send it as text"))
         })
@@ -202,13 +203,14 @@ async fn next_page(lines: &mut Lines) -> Option<Vec<Result<Line>>> {
 
 /// Parses the items on standard input, skipping empty lines.
 fn input_lines() -> impl Iterator<Item = Result<Line>> {
-    let mut input = std::io::stdin().lock();
+    let mut input = decoded(std::io::stdin().lock());
     let read = move |number: u64| {
         let mut line = String::new();
         let parsed = match input.by_ref().take(LINE_BYTES as u64).read_line(&mut line) {
             Ok(0) => return None,
             Ok(LINE_BYTES) => Err(format!("it is longer than {LINE_BYTES} bytes")),
-            Ok(_) => match line.trim_start_matches('\u{feff}').trim() {
+            // Files that were joined have a byte order mark in the middle.
+            Ok(_) => match trimmed(&line) {
                 "" => Ok(None),
                 text => Line::parse(text).map(Some),
             },

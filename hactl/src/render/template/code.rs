@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::Read;
+use std::io::ErrorKind;
 use std::ops::Range;
 use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
@@ -16,7 +16,7 @@ use minijinja::machinery::ast::{BinOpKind, Call, CallArg, Expr, Macro, Stmt};
 use minijinja::machinery::{Token, parse, tokenize};
 use minijinja::syntax::SyntaxConfig;
 
-const MOST_BYTES: u64 = 16 << 20;
+const MOST_BYTES: usize = 16 << 20;
 pub(super) const MOST_BRANCHES: usize = 10_000;
 pub(super) const MOST_OPERATORS: usize = 1_000;
 
@@ -44,7 +44,7 @@ impl Code {
     pub(super) fn read(path: &Path) -> Result<Self, String> {
         let text =
             read(path).map_err(|reason| format!("cannot read the template {}: {reason}", path.display()))?;
-        Self::new(path, text.trim_start_matches('\u{feff}'))
+        Self::new(path, &text)
     }
 
     pub(super) fn new(path: &Path, text: &str) -> Result<Self, String> {
@@ -97,17 +97,11 @@ fn read(path: &Path) -> Result<String, String> {
     if fs::metadata(path).is_ok_and(|file| file.file_type().is_fifo()) {
         return Err("it is a pipe, and a template is read more than once; save it as a file".into());
     }
-    let mut bytes = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(MOST_BYTES + 1).read_to_end(&mut bytes));
-    if read.map_err(|error| error.to_string())? as u64 > MOST_BYTES {
-        return Err(format!("it is longer than {} MiB; split it with `include`", MOST_BYTES >> 20));
-    }
-    String::from_utf8(bytes).map_err(|error| {
-        let good = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-        format!(
-            "line {} is not UTF-8; convert the file with `iconv`",
-            good.split(|byte| *byte == b'\n').count()
-        )
+    File::open(path).and_then(|file| ha::setting::read_text(file, MOST_BYTES)).map_err(|error| {
+        if error.kind() == ErrorKind::FileTooLarge {
+            return format!("it is longer than {} MiB; split it with `include`", MOST_BYTES >> 20);
+        }
+        error.to_string()
     })
 }
 

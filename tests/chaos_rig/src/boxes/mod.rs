@@ -203,5 +203,5 @@ fn plain(name: &str) -> String {
     if name.bytes().all(|byte| byte.is_ascii_graphic()) {
         return name.to_owned();
     }
-    <sha2::Sha256 as sha2::Digest>::digest(name)[..8].iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&<sha2::Sha256 as sha2::Digest>::digest(name)[..8])
 }
