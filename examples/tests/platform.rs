@@ -197,32 +197,6 @@ fn corrupted_output_is_found(good: &Folder) {
 }
 
 #[test]
-fn beside_another_program_nodes_and_trackers_speak_the_released_protocol() {
-    let good = Folder::new("beside");
-    let beside = ["--beside", env!("CARGO_BIN_EXE_platform"), "--ttl", "1", "--patience", "3"];
-    let run = platform(&[&beside[..], &["--json", "--output", good.text()]].concat());
-    assert_passes(&run);
-    let unhashed = good.corrupted("results.jsonl", |lines| lines[1..].to_vec());
-    assert_fails(&verify(&unhashed), "each file is hashed once, and right");
-    let other = good.corrupted("executions.jsonl", |mut lines| {
-        // Forge a second execution of a file that is already done.
-        let is_done = |line: &&String| line.contains("accepted");
-        let mut step: Value = serde_json::from_str(lines.iter().find(is_done).unwrap()).unwrap();
-        (step["token"], step["attempt"]) = (Value::from(u64::MAX), Value::from(9));
-        step["step"] = Value::from("begun");
-        let begun = step.to_string();
-        step["step"] = serde_json::json!({ "ended": "accepted" });
-        lines.extend([begun, step.to_string()]);
-        lines
-    });
-    assert_fails(&verify(&other), "each file is hashed once, and right");
-    assert_fails(&verify(&other), "no file is begun twice");
-    let changed = good.corrupted("results.jsonl", |lines| lines);
-    fs::write(changed.0.join("files/file-001"), "something else").unwrap();
-    assert_fails(&verify(&changed), "each file is hashed once, and right");
-}
-
-#[test]
 fn without_fencing_the_late_tick_of_a_frozen_leader_is_taken() {
     let folder = Folder::new("open-gate");
     fs::create_dir_all(&folder.0).unwrap();

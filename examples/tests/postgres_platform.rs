@@ -29,7 +29,7 @@ fn the_platform_passes_its_verification_on_one_database_and_fails_it_without_fen
     let data = server.folder().path();
     fs::write(data.join("sensors.json"), SENSORS).unwrap();
     fs::write(data.join("timers.json"), TIMERS).unwrap();
-    // `cargo xtask soak upgrade` passes the `platform` of an earlier release.
+    // `cargo xtask soak upgrade` passes the `platform` of the last release.
     let beside = std::env::var("HA_TEST_BESIDE").ok();
     for (name, sabotage, code) in [("sound", &[][..], 0), ("broken", &["--sabotage", "open-gate"], 1)] {
         let output = server.folder().path().join(name);

@@ -18,15 +18,12 @@ fn main() -> ExitCode {
 /// takes one second of that.
 const PACE: on_servers::Pace = on_servers::Pace { ttl: 4, together: 4, patience: 8 };
 
-/// On a busy machine, processes of 7cf2303 lose a session of 4 s while the servers elect a leader.
-const PACE_OF_UPGRADE: on_servers::Pace = on_servers::Pace { ttl: 8, together: 8, patience: 16 };
-
 fn the_platform_passes_its_verification_while_servers_of_its_store_are_killed() {
     let zookeeper = need(ZooKeeper::builder().members(3).start());
     let url = format!("zk://{}/platform", zookeeper.addresses().join(","));
     on_servers::passes_its_verification(
         &url,
-        if std::env::var_os(on_servers::BESIDE).is_some() { PACE_OF_UPGRADE } else { PACE },
+        PACE,
         |member| zookeeper.member(member).kill(),
         |member| zookeeper.member(member).start(),
     );

@@ -113,7 +113,8 @@ impl Source {
         let header = match self {
             Self::TokenFile(file) => {
                 let file = file.clone();
-                let text = blocking(move || Ok(ha_core::setting::read_file(&file).unwrap_or_default())).await?;
+                let text =
+                    blocking(move || Ok(ha_core::setting::read_file(&file).unwrap_or_default())).await?;
                 let token = str::from_utf8(text.trim_ascii()).ok().filter(|it| !it.is_empty());
                 token.and_then(|token| HeaderValue::try_from(format!("Bearer {token}")).ok())
             }

@@ -112,11 +112,7 @@ fn begin(connection: &Connection) -> rusqlite::Result<()> {
 }
 
 /// Runs the jobs and commits, or rolls all of them back.
-fn attempt(
-    shared: &Shared,
-    connection: &Connection,
-    jobs: &mut [Box<dyn Job>],
-) -> rusqlite::Result<Effects> {
+fn attempt(shared: &Shared, connection: &Connection, jobs: &mut [Box<dyn Job>]) -> rusqlite::Result<Effects> {
     let done = run(shared, connection, jobs);
     // SQLite has rolled back by itself after some errors.
     if done.is_err() && !connection.is_autocommit() {
@@ -125,11 +121,7 @@ fn attempt(
     done
 }
 
-fn run(
-    shared: &Shared,
-    connection: &Connection,
-    jobs: &mut [Box<dyn Job>],
-) -> rusqlite::Result<Effects> {
+fn run(shared: &Shared, connection: &Connection, jobs: &mut [Box<dyn Job>]) -> rusqlite::Result<Effects> {
     let mut transaction = WriteTxn::begin(connection, shared.clock)?;
     let recorded = shared.gate.recorded();
     if transaction.revision() < recorded {

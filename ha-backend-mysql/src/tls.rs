@@ -83,7 +83,9 @@ impl Tls {
             );
         }
         if mode > Mode::Preferred && !cfg!(feature = "tls-own-provider") {
-            return Err(options.refuse("ssl_mode", "this build has no TLS; turn on the feature `tls` or `tls-ring`"));
+            return Err(
+                options.refuse("ssl_mode", "this build has no TLS; turn on the feature `tls` or `tls-ring`")
+            );
         }
         Ok(Self { mode, authority, name: options.text("ssl_name").map(str::to_owned), identity })
     }
@@ -112,8 +114,7 @@ impl Tls {
         let mut identity = None;
         if let Some((chain, key)) = &self.identity {
             let chain = read("ssl_cert", chain)?;
-            identity =
-                Some(mysql_async::ClientIdentity::new(chain.into(), read("ssl_key", key)?.into()));
+            identity = Some(mysql_async::ClientIdentity::new(chain.into(), read("ssl_key", key)?.into()));
         }
         let options = SslOpts::default()
             .with_root_certs(roots)

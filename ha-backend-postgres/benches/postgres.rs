@@ -292,7 +292,7 @@ async fn counts(flush: &str) {
     for concurrency in [1, 24] {
         fill(&nodes[0], concurrency, COUNT).await;
         let (jobs, all_begun, mut begun) = (jobs(&nodes[0]), Notify::new(), 0);
-        let runner = jobs.run(concurrency, |_| {
+        let runner = jobs.run_with(concurrency, (), |(), _| {
             begun += 1;
             (begun == COUNT).then(|| all_begun.notify_one());
             async { Ok(()) }

@@ -130,7 +130,9 @@ impl Servers {
                      `tls`, or write sslmode=disable in the url"
                 );
             } else if !is_chosen {
-                log::warn!("the identity of the PostgreSQL server is not verified; choose an sslmode in the url");
+                log::warn!(
+                    "the identity of the PostgreSQL server is not verified; choose an sslmode in the url"
+                );
             }
         }
         if !self.config.ignored.is_empty() {

@@ -58,8 +58,11 @@ fn a_duration_is_the_sum_of_its_parts_and_a_mutated_one_is_read_or_refused() {
     fuzz::run(|random| {
         let (mut text, mut sum) = (String::new(), Duration::ZERO);
         let first = random.below(units.len());
-        for (unit, millis) in units.into_iter().skip(first).step_by(1 + random.below(4)) {
-            let (whole, part) = (random.below(1_000), if random.flag() { random.below(1_000) } else { 0 });
+        let mut chosen = units.into_iter().skip(first).step_by(1 + random.below(4)).peekable();
+        while let Some((unit, millis)) = chosen.next() {
+            let has_fraction = chosen.peek().is_none() && unit != "d" && random.flag();
+            let whole = random.below(1_000);
+            let part = if has_fraction { random.below(1_000) } else { 0 };
             let number = if part == 0 { whole.to_string() } else { format!("{whole}.{part:03}") };
             text += &[&*number, random.pick(&["", " "]), unit, random.pick(&["", " "])].concat();
             sum += Duration::from_micros((whole * 1_000 + part) as u64 * millis);

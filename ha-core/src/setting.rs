@@ -47,7 +47,8 @@ pub fn password(text: &str) -> &str {
 
 /// How to write a duration, for messages.
 const EXAMPLES: &str = "write it like 10s, 500ms or 1m30s";
-const NO_DURATION: &str = "a duration has numbers with the units d, h, m, s or ms, in that order";
+const NO_DURATION: &str = "a duration has whole numbers with the units d, h, m, s or ms, in that order; \
+                           the last can be like 1.5, unless it counts days";
 
 /// Reads a duration: numbers with their units, the largest unit first, with or without spaces. The
 /// last number can have a fraction, unless it counts days.
@@ -87,7 +88,8 @@ fn read_duration(text: &str) -> Result<Duration, &'static str> {
     let length = span.and_then(|span| span.to_duration(SpanRelativeTo::days_are_24_hours()));
     // The library's errors quote the text.
     let length = length.map_err(|_quotes_the_text| NO_DURATION)?;
-    let nanos = u64::try_from(length.as_nanos()).map_err(|_out_of_range| "it is negative, or longer than 500 years");
+    let nanos =
+        u64::try_from(length.as_nanos()).map_err(|_out_of_range| "it is negative, or longer than 500 years");
     nanos.map(Duration::from_nanos)
 }
 
@@ -111,7 +113,10 @@ pub fn read_text(file: impl Read, most_bytes: usize) -> io::Result<String> {
     let mut bytes = Vec::new();
     decoded(file).take((most_bytes as u64).saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() > most_bytes {
-        return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("it has more than {most_bytes} bytes")));
+        return Err(io::Error::new(
+            io::ErrorKind::FileTooLarge,
+            format!("it has more than {most_bytes} bytes"),
+        ));
     }
     String::from_utf8(bytes).map_err(|error| {
         let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
@@ -248,7 +253,9 @@ mod tests {
         ] {
             let error = duration(text).unwrap_err().to_string();
             assert!(
-                error.contains(reason) && error.contains("like 10s, 500ms or 1m30s") && !error.contains("trustno"),
+                error.contains(reason)
+                    && error.contains("like 10s, 500ms or 1m30s")
+                    && !error.contains("trustno"),
                 "{text:?}: {error}"
             );
         }

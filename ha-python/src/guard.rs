@@ -4,13 +4,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ha::election::Leadership;
+use ha::events::Standing;
 use ha::job::Run;
 use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
 use ha::partition::OwnedPartition;
 use ha::runtime::Runtime;
 use ha::slots::Slot;
 use ha::work_set::Claim;
-use ha::events::Standing;
 use ha::{Coordinator, Error, ErrorKind, Fence, Grant, LossReason};
 use pyo3::prelude::*;
 use serde_json::Value;

@@ -48,7 +48,12 @@ impl Job {
         };
         let job = node.get()?.job(name, schedule.clone())?;
         let job = options.skip_if_late.into_iter().fold(job, ha::job::Job::skip_if_late);
-        let job = options.deadline.into_iter().try_fold(job, ha::job::Job::deadline)?;
+        if options.deadline == Some(Duration::ZERO) {
+            let refusal = ha::Error::new(ha::ErrorKind::InvalidInput, "set the deadline of job");
+            let reason = "no run can end within zero seconds; for no limit, set no deadline";
+            return Err(refusal.on(format_args!("{name:?}")).because(reason).into());
+        }
+        let job = options.deadline.into_iter().fold(job, ha::job::Job::with_deadline);
         Ok(Self(Home::new(Timed {
             job,
             schedule,

@@ -1,8 +1,9 @@
-"""What programs of a release call and read goes on working. The files in `released` never change.
+"""What programs of the last release call and read goes on working.
 
-`api.txt` has each public name that is new or has changed, with its parameters. `answers.txt` has
-expressions, each behind `>>> `, with what the release answered on its dump, as JSON. An answer may
-gain fields. In it `"<text>"` and `"<number>"` stand for values that differ between runs.
+`api.txt` has each public name, with its parameters. `answers.txt` has expressions, each behind
+`>>> `, with what the release answered, as JSON. `@ COMMIT` begins a section, which runs on that
+dump. An answer may gain fields. In it `"<text>"` and `"<number>"` stand for values that differ
+between runs.
 """
 
 from __future__ import annotations
@@ -23,17 +24,15 @@ from hatk.tooz_driver import Driver
 from released import api
 from support import PACKAGE, PATIENCE, needs_linux
 
-# The oldest first.
-RELEASES = ["a4be32a", "7421d15f", "43b8afe9", "9db3a6d2"]
 PINS = PACKAGE / "tests/released"
 DUMPS = PACKAGE.parent / "tests/released"
 BOOT_OF_DUMPS = "00000000-0000-0000-0000-000000000000"
+ANSWERS = (PINS / "answers.txt").read_text(encoding="utf-8")
+SECTIONS = dict(section.split("\n", 1) for section in ANSWERS.split("\n@ ")[1:])
 
 
-@pytest.mark.parametrize("commit", RELEASES)
-def test_each_name_and_parameter_of_a_release_is_there(commit: str) -> None:
-    so_far = RELEASES[: RELEASES.index(commit) + 1]
-    released = api.parse("".join((PINS / it / "api.txt").read_text() for it in so_far))
+def test_each_name_and_parameter_of_the_release_is_there() -> None:
+    released = api.parse((PINS / "api.txt").read_text())
     assert "hatk.connect(url)" in released, "the list is empty"
     assert api.breaks(released, api.facts_of_today()) == []
 
@@ -46,9 +45,9 @@ def test_a_loss_another_default_and_a_new_duty_are_breaks_and_an_addition_is_non
 
 
 @needs_linux
-@pytest.mark.parametrize("commit", RELEASES)
-def test_each_call_of_a_release_answers_as_it_did(commit: str, tmp_path: Path) -> None:
-    exchanges = (PINS / commit / "answers.txt").read_text(encoding="utf-8").split("\n>>> ")[1:]
+@pytest.mark.parametrize("commit", SECTIONS)
+def test_each_call_of_the_release_answers_as_it_did(commit: str, tmp_path: Path) -> None:
+    exchanges = SECTIONS[commit].split("\n>>> ")[1:]
     assert len(exchanges) > 10, "calls are missing"
     with open_dump(commit, tmp_path) as node:
         for expression, released, *_ in map(str.splitlines, exchanges):
@@ -56,7 +55,7 @@ def test_each_call_of_a_release_answers_as_it_did(commit: str, tmp_path: Path) -
             assert keeps(json.loads(released), json.loads(today)), f"{expression}\n{today}"
 
 
-def test_the_fixtures_of_43b8afe9_are_there(
+def test_the_fixtures_of_the_release_are_there(
     hatk_cluster: hatk.testing.Cluster, hatk_node: hatk.Node
 ) -> None:
     assert hatk_node.namespace == hatk_cluster.namespace

@@ -133,14 +133,14 @@ async fn items(nodes: &[Coordinator], round: usize, count: usize, prefetch: usiz
     jobs.add_all((0..count).map(|number| Item::new(number.to_string(), "payload".to_owned()))).await?;
     let calls = AtomicUsize::new(0);
     let all_called = Notify::new();
-    let handler = |_| {
+    let handler = |(), _| {
         if calls.fetch_add(1, Ordering::Relaxed) + 1 == count {
             all_called.notify_one();
         }
         async { Ok(()) }
     };
     let run = async |node: &Coordinator| {
-        node.work_set::<String>(&name)?.prefetch(prefetch).run(HANDLERS, &handler).await
+        node.work_set::<String>(&name)?.prefetch(prefetch).run_with(HANDLERS, (), &handler).await
     };
     let drained = async {
         all_called.notified().await;

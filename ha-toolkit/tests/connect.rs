@@ -107,15 +107,9 @@ async fn nodes_whose_settings_differ_in_what_surrounds_the_namespace_have_one_le
     }
     assert!(leadership.is_valid());
 
-    // As a release did it that took the setting as it is.
-    let old = ha::builder().namespace("bakery\n").connect("memory:bakery").await.unwrap();
-    let error = config("five", "bakery\n").connect().await.unwrap_err();
-    assert_eq!(error.kind(), ErrorKind::InvalidInput);
-    assert!(
-        error.to_string().contains(r#""bakery\n""#) && error.to_string().contains(r#""bakery""#),
-        "{error}"
-    );
-    drop(old);
+    // A name in code is exact, so a namespace with such a name stays in reach.
+    let exact = ha::builder().namespace("bakery\n").connect("memory:bakery").await.unwrap();
+    assert_eq!(exact.inspect().election("oven").await.unwrap().found, None);
 }
 
 #[tokio::test]

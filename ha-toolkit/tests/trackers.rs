@@ -16,8 +16,8 @@ const SHARED_WITHIN: Duration = Duration::from_secs(20 + 3 * EVERY.as_secs());
 async fn start_tracker(cluster: &Cluster, name: &str) -> Coordinator {
     let node = cluster.connect(name).await.unwrap();
     let work = node.work_set::<u32>("executions").unwrap().keep(100);
-    let poll = |_| async { Err::<(), _>(Failure::retry_after(EVERY, "still running")) };
-    tokio::spawn(async move { work.run(10, poll).await });
+    let poll = |(), _| async { Err::<(), _>(Failure::retry_after(EVERY, "still running")) };
+    tokio::spawn(async move { work.run_with(10, (), poll).await });
     node
 }
 

@@ -108,7 +108,7 @@ async fn a_trace_goes_from_the_producer_to_each_attempt_on_another_node() {
         platform.producer.add_all([Item::new("a", 21).headers(headers)]).await.unwrap();
     };
     produce.instrument(tracing::info_span!("request")).await;
-    let runner = platform.worker.run(1, |attempt| {
+    let runner = platform.worker.run_with(1, (), |(), attempt| {
         let headers: HashMap<_, _> = attempt.headers().into_iter().collect();
         attempt.span().set_parent(propagator.extract(&headers)).unwrap();
         async move {

@@ -168,12 +168,12 @@ impl Table {
 
 impl Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let width = |column| {
-            self.rows.iter().filter_map(|row| row.get(column)).map(|it: &String| it.width()).max()
-        };
+        let width =
+            |column| self.rows.iter().filter_map(|row| row.get(column)).map(|it: &String| it.width()).max();
         let widths: Vec<usize> = (0..).map_while(width).collect();
         for (number, row) in self.rows.iter().enumerate() {
-            let padded = |(cell, width): (&String, &usize)| format!("{cell}{}  ", " ".repeat(width - cell.width()));
+            let padded =
+                |(cell, width): (&String, &usize)| format!("{cell}{}  ", " ".repeat(width - cell.width()));
             let line: String = row.iter().zip(&widths).map(padded).collect();
             write!(f, "{}{}", if number == 0 { "" } else { "\n" }, line.trim_end())?;
         }

@@ -1,4 +1,4 @@
-//! Each command, flag and value of a release is still accepted, with the same default.
+//! Each command, flag and value of the last release is still accepted, with the same default.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,14 +6,7 @@ use clap::{Arg, ArgAction, Command, CommandFactory};
 
 use super::Cli;
 
-/// The releases, oldest first. A list may omit lines that an earlier list has.
-const RELEASES: [(&str, &str); 5] = [
-    ("2ca5d23", include_str!("../tests/released/2ca5d23/flags.txt")),
-    ("a4be32a", include_str!("../tests/released/a4be32a/flags.txt")),
-    ("7421d15f", include_str!("../tests/released/7421d15f/flags.txt")),
-    ("43b8afe9", include_str!("../tests/released/43b8afe9/flags.txt")),
-    ("9db3a6d2", include_str!("../tests/released/9db3a6d2/flags.txt")),
-];
+const RELEASED: &str = include_str!("../tests/released/flags.txt");
 
 /// The properties of each command and argument, such as `hactl run --stop` and `default=10s`.
 type Facts = BTreeMap<String, BTreeSet<String>>;
@@ -90,18 +83,15 @@ fn breaks(released: &Facts, today: &Facts) -> Vec<String> {
 }
 
 #[test]
-fn each_command_line_of_each_release_is_accepted() {
-    let (today, mut released) = (facts_of_today(), Facts::new());
-    for (commit, list) in RELEASES {
-        released.extend(parse(list));
-        assert!(released.contains_key("hactl run --lead"), "the list of {commit} is empty");
-        assert_eq!(breaks(&released, &today), [""; 0], "since {commit}");
-    }
+fn each_command_line_of_the_release_is_accepted() {
+    let today = facts_of_today();
     let line = |(name, facts): (&String, &BTreeSet<String>)| {
         facts.iter().fold(format!("{name}:"), |line, fact| line + " " + fact) + "\n"
     };
-    let unpinned = today.iter().filter(|(name, facts)| released.get(*name) != Some(facts));
-    ha_conformance::released::write("flags.txt", &unpinned.map(line).collect::<String>());
+    ha_conformance::released::write("flags.txt", &today.iter().map(line).collect::<String>());
+    let released = parse(RELEASED);
+    assert!(released.contains_key("hactl run --lead"), "the list is empty");
+    assert_eq!(breaks(&released, &today), [""; 0]);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use crate::command;
 use crate::failure::Failure;
-use crate::released::RELEASES;
+use crate::released::{self, RELEASE};
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
 
@@ -55,43 +55,48 @@ fn listing(workspace: &Workspace) -> Result<String, Failure> {
     Ok(listing)
 }
 
-/// Fails if a published crate breaks the API of the newest release, which includes the older ones.
-pub(crate) fn check_semver(workspace: &Workspace) -> Result<Verdict, Failure> {
+/// Prints what each published crate breaks of the API of the last release. A break can be intended, so
+/// it fails no check. The changelog needs a step for each.
+pub(crate) fn report_semver(workspace: &Workspace) -> Result<Verdict, Failure> {
     const ALL_ITEMS: &str = "--document-private-items --document-hidden-items";
-    let (tool, [.., release]) = (install(workspace, SEMVER_CHECKS)?, RELEASES);
-    let then = write_json(workspace, &release.sources(workspace)?, release.commit, ALL_ITEMS)?;
+    /// The exit code of the tool for a break, as opposed to a failure of its own.
+    const HAS_BREAKS: i32 = 100;
+    let tool = install(workspace, SEMVER_CHECKS)?;
+    let then = write_json(workspace, &released::sources(workspace)?, RELEASE, ALL_ITEMS)?;
     let today = write_json(workspace, workspace.root(), "today", ALL_ITEMS)?;
+    let mut broken = Vec::new();
     for library in libraries(workspace)? {
         let file = format!("{library}.json");
         if !then.join(&file).is_file() {
-            println!("{file} is not in {}", release.commit);
+            println!("{file} is not in {RELEASE}");
             continue;
         }
         use_lite(&then, library)?;
-        use_lite(&today, library)?;
-        unhide(&today.join(&file))?;
         let mut check = Command::new(&tool);
         // Without this, a version below 1.0 would be allowed to make breaking changes.
         check.args(["semver-checks", "--release-type", "minor"]);
         check.arg("--baseline-rustdoc").arg(then.join(&file)).arg("--current-rustdoc").arg(today.join(&file));
-        command::run(&mut check)?;
+        println!("$ {}", command::line(&check));
+        match check.status().map_err(Failure::because("start cargo-semver-checks"))?.code() {
+            Some(0) => {}
+            Some(HAS_BREAKS) => broken.push(library.as_str()),
+            _ => return Err(Failure::new(format!("cargo-semver-checks cannot compare {library}"))),
+        }
+    }
+    if !broken.is_empty() {
+        println!(
+            "\nbreaks since {RELEASE}, each of which needs a step in CHANGELOG.md: {}",
+            broken.join(", ")
+        );
     }
     Ok(Verdict::Passed)
 }
 
-/// The tool does not follow re-exports into another crate, so a backend is checked by its package
-/// `-lite`.
+/// In the release, four backends re-export a package `-lite`, which the tool does not follow.
 fn use_lite(folder: &Path, library: &str) -> Result<(), Failure> {
     let (file, lite) = (folder.join(format!("{library}.json")), format!("{library}_lite"));
     let Ok(json) = fs::read_to_string(folder.join(format!("{lite}.json"))) else { return Ok(()) };
     fs::write(&file, json.replace(&lite, library))
-        .map_err(Failure::because(format!("write {}", file.display())))
-}
-
-/// The tool reports a newly hidden item as removed, although programs can still use it.
-fn unhide(file: &Path) -> Result<(), Failure> {
-    let json = fs::read_to_string(file).map_err(Failure::because(format!("read {}", file.display())))?;
-    fs::write(file, json.replace("#[doc(hidden)]", "#[doc(inline)]"))
         .map_err(Failure::because(format!("write {}", file.display())))
 }
 

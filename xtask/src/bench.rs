@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 
 use crate::failure::Failure;
 use crate::hatk::Benchmark;
-use crate::released::{RELEASES, Release};
+use crate::released::RELEASE;
 use crate::workspace::Workspace;
 use crate::{command, console, executables, hatk, peers, setup};
 
@@ -64,9 +64,8 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
             figures.extend(measure(beside_peers(workspace).args(parts))?);
         }
         ("release", _) => {
-            let (release, parts) = release_among(parts);
-            peers::prepare_release(workspace, release, parts)?;
-            println!("the working tree beside {}", release.commit);
+            peers::prepare_release(workspace, parts)?;
+            println!("the working tree beside {RELEASE}");
             figures.extend(measure(beside_peers(workspace).arg("--release").args(parts))?);
         }
         _ => {
@@ -81,13 +80,6 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
     }
     println!("\n{}", table(&figures));
     if options.is_empty() { Ok(()) } else { compare(&figures) }
-}
-
-/// The release that the first of `words` names, or else the last release, and the other words.
-fn release_among<'a>(words: &'a [&'a str]) -> (Release, &'a [&'a str]) {
-    let [.., last] = RELEASES;
-    let named = RELEASES.into_iter().find(|release| words.first() == Some(&release.commit));
-    named.map_or((last, words), |release| (release, &words[1..]))
 }
 
 /// The command for the benchmark `peers`, up to its arguments.
@@ -260,16 +252,6 @@ mod tests {
         ] {
             assert_eq!(figure(line).is_met(), met, "{line}");
         }
-    }
-
-    #[test]
-    fn the_last_release_is_compared_unless_another_is_named() {
-        let chosen = |words| {
-            let (release, rest) = release_among(words);
-            (release.commit, rest)
-        };
-        assert_eq!(chosen(&["redis"]), (RELEASES.last().unwrap().commit, &["redis"][..]));
-        assert_eq!(chosen(&["43b8afe9", "redis"]), ("43b8afe9", &["redis"][..]));
     }
 
     #[test]

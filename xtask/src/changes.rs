@@ -245,12 +245,9 @@ mod tests {
     #[test]
     fn the_listing_of_the_api_is_checked_if_a_public_item_may_have_changed() {
         let needs_api = |file| checks(file).starts_with("lints: api");
-        for file in [
-            "ha-core/src/lock/mod.rs",
-            "ha-backend-zk/src/lib.rs",
-            "ha-toolkit/Cargo.toml",
-            "Cargo.toml",
-        ] {
+        for file in
+            ["ha-core/src/lock/mod.rs", "ha-backend-zk/src/lib.rs", "ha-toolkit/Cargo.toml", "Cargo.toml"]
+        {
             assert!(needs_api(file), "{file}");
         }
         for file in ["ha-core/src/url/tests.rs", "examples/src/lib.rs", "xtask/src/main.rs", "README.md"] {

@@ -38,11 +38,9 @@ const FIRST: &[Stage] = &[
     Stage::new("test-seeds", |workspace, _| Portion::FixedSeeds.run(workspace)).beside_others(),
     Stage::new("fuzz", soak::fuzz_stage).beside_others(),
     Stage::new("sim", sim::stage).beside_others(),
-    Stage::new("released", |workspace, _| released::compile_programs(workspace))
-        .only_in(Full)
-        .beside_others(),
+    Stage::new("released", |workspace, _| released::compile_samples(workspace)).only_in(Full).beside_others(),
     Stage::new("api", |workspace, _| api::check_listing(workspace)).only_in(Full).beside_others(),
-    Stage::new("semver", |workspace, _| api::check_semver(workspace)).only_in(Full).beside_others(),
+    Stage::new("semver", |workspace, _| api::report_semver(workspace)).only_in(Full).beside_others(),
     Stage::new("model", |workspace, _| model::stage(workspace)).only_in(Full).beside_others(),
     Stage::new("targets", |workspace, _| portability::other_systems(workspace)).only_in(Full).beside_others(),
     Stage::new("projects", |workspace, _| projects::run(workspace)).only_in(Full).beside_others(),

@@ -77,7 +77,7 @@ cargo xtask <command>
                       on one setup of each backend. Of the other cases, faults, planted defects and seeds it
                       runs a share, which the hash of the last commit chooses, or that of --sample
   ci --full [--again | --table] [part ..]
-                      all of that whole, every further setup, and the programs of earlier releases, in parts of at most
+                      all of that whole, every further setup, and the samples of the last release, in parts of at most
                       20 minutes. It leaves out parts that have passed for the present sources, except with
                       --again; --table only shows what has run. `etcd` chooses all parts called `etcd-…`
   ci --groups [--full]
@@ -90,8 +90,8 @@ cargo xtask <command>
   bench [--check] peers [store ..] [part ..]
                       measures beside other libraries on the same server; needs a JDK, python3, node and npm.
                       ha-toolkit/benches/README.md lists the stores and the parts
-  bench [--check] release [commit] [store ..] [part ..]
-                      measures the working tree beside the last release, or beside the one named
+  bench [--check] release [store ..] [part ..]
+                      measures the working tree beside the last release
   bench peers python  only the workers of hatk, beside Dramatiq, Celery and arq
   bench move [store]  moves a million items from a file to `postgres` and to `redis`
   bench mysql [part ..]
@@ -118,9 +118,9 @@ cargo xtask <command>
                       what must pass before a release, beside ci: audit, manual, package, dist, soak deb,
                       soak upgrade, soak fuzz. --plan only checks that a release may start; --publish releases
   soak fuzz [seconds] runs the fuzz targets with new seeds, by default for ten minutes
-  soak upgrade [workers] [release ..] [store ..]
-                      runs the platform and hactl beside those of earlier releases, such as a4be32a, on
-                      local, etcd, zk, redis and postgres; with `workers`, only released workers beside new ones
+  soak upgrade [store ..]
+                      runs the platform and hactl beside those of the last release, on local, etcd, zk, redis,
+                      postgres and mysql
   soak deployment     kills, freezes and cuts off a host of the reference deployment in 30 rounds; needs root
   soak failover       breaks the primary of ha-postgres in 50 rounds; needs root for its network namespaces
   soak hactl          runs the scenarios of hactl with their full counts; needs root for its network namespaces
@@ -177,10 +177,7 @@ fn run(arguments: &[&str]) -> Result<(), Failure> {
             let seconds = seconds.parse().map_err(Failure::because("read the number of seconds"))?;
             soak::fuzz(&Workspace::load()?, seconds)
         }
-        ["soak", "upgrade", "workers", choice @ ..] => {
-            soak::upgrade(&Workspace::load()?, soak::Part::Workers, choice)
-        }
-        ["soak", "upgrade", choice @ ..] => soak::upgrade(&Workspace::load()?, soak::Part::All, choice),
+        ["soak", "upgrade", choice @ ..] => soak::upgrade(&Workspace::load()?, choice),
         ["soak", "matrix", names @ ..] => soak::matrix(&Workspace::load()?.with_etcd_client(), names),
         ["soak", "trackers", stores @ ..] => soak::trackers(&Workspace::load()?, stores),
         ["soak", name] => soak::by_name(&Workspace::load()?, name),

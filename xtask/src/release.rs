@@ -70,7 +70,7 @@ fn check(workspace: &Workspace) -> Result<(), Failure> {
     package::run(workspace)?;
     let hactl = dist::run(workspace, &[])?;
     deb::soak(workspace, &["--binary", &hactl.to_string_lossy()])?;
-    soak::upgrade(workspace, soak::Part::All, &[])?;
+    soak::upgrade(workspace, &[])?;
     soak::fuzz(workspace, soak::FUZZ_SECONDS)
 }
 

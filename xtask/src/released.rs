@@ -1,185 +1,76 @@
-//! Builds the programs of earlier releases from the git history.
+//! Builds the programs and the samples of the last release from the git history.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use toml::{Table, Value};
+use toml::Table;
 
 use crate::apt::create_directory;
-use crate::docs::FEATURES_WITH_TOOLS;
+use crate::command;
 use crate::failure::Failure;
 use crate::stage::Verdict;
 use crate::workspace::Workspace;
-use crate::{command, setup};
 
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Release {
-    pub(crate) commit: &'static str,
-    /// The folders of its packages that use the libraries as a user does.
-    programs: &'static [&'static str],
-    /// The other folders that those packages take sources from.
-    included: &'static [&'static str],
-    /// Whether its build for etcd needs `protoc`.
-    needs_protoc: bool,
-    /// Whether its processes can share a namespace on Redis with current ones.
-    pub(crate) shares_redis: bool,
-    pub(crate) has_postgres: bool,
-    /// Whether it has the same profile and features as the current tests. Its build then reuses
-    /// their compiled dependencies.
-    shares_dependencies: bool,
+/// The commit of the last release.
+pub(crate) const RELEASE: &str = "22cda738";
+
+/// The packages with the samples of the manual, and with the programs that it quotes.
+const SAMPLES: [&str; 3] = ["docs/samples", "examples/recipes", "examples/tiny-backend"];
+/// The pages that have those samples.
+const PAGES: [&str; 3] = ["README.md", "ha-toolkit/README.md", "docs"];
+
+/// The steps of the changelog that a sample needs.
+const STEPS: &[Step] = &[];
+
+/// Replaces `old` by `new` in a file of the release.
+struct Step {
+    file: &'static str,
+    old: &'static str,
+    new: &'static str,
 }
 
-pub(crate) const RELEASES: [Release; 6] = [
-    Release {
-        commit: "7cf2303",
-        programs: &["examples"],
-        included: &[],
-        needs_protoc: true,
-        shares_redis: false,
-        has_postgres: false,
-        shares_dependencies: false,
-    },
-    Release {
-        commit: "2ca5d23",
-        programs: &["examples", "hactl"],
-        included: &[],
-        needs_protoc: false,
-        shares_redis: true,
-        has_postgres: false,
-        shares_dependencies: false,
-    },
-    Release {
-        commit: "a4be32a",
-        programs: &["examples", "examples/ha-postgres", "examples/tiny-backend", "hactl"],
-        included: &[],
-        needs_protoc: false,
-        shares_redis: true,
-        has_postgres: true,
-        shares_dependencies: true,
-    },
-    Release {
-        commit: "7421d15f",
-        programs: &[
-            "examples",
-            "examples/consul-backend",
-            "examples/ha-postgres",
-            "examples/kubernetes",
-            "examples/tiny-backend",
-            "hactl",
-        ],
-        included: &["tests/chaos_rig"],
-        needs_protoc: false,
-        shares_redis: true,
-        has_postgres: true,
-        shares_dependencies: true,
-    },
-    Release {
-        commit: "43b8afe9",
-        programs: &[
-            "examples",
-            "examples/consul-backend",
-            "examples/daemons",
-            "examples/ha-postgres",
-            "examples/kubernetes",
-            "examples/tiny-backend",
-            "hactl",
-            "tests/chaos_rig",
-        ],
-        included: &[],
-        needs_protoc: false,
-        shares_redis: true,
-        has_postgres: true,
-        shares_dependencies: true,
-    },
-    Release {
-        commit: "9db3a6d2",
-        programs: &[
-            "examples",
-            "examples/consul-backend",
-            "examples/consul-hactl",
-            "examples/daemons",
-            "examples/ha-postgres",
-            "examples/kubernetes",
-            "examples/recipes",
-            "examples/tiny-backend",
-            "hactl",
-            "tests/chaos_rig",
-        ],
-        included: &[],
-        needs_protoc: false,
-        shares_redis: true,
-        has_postgres: true,
-        shares_dependencies: true,
-    },
-];
-
-/// The packages of a release that the profile of the tests would optimise.
-const OPTIMISED: [&str; 10] = [
+/// The packages of the release that the profile of its tests would optimise.
+const OPTIMISED: [&str; 6] = [
     "ha-core",
-    "ha-backend-etcd",
     "ha-backend-etcd-lite",
     "ha-backend-local",
-    "ha-backend-postgres",
     "ha-backend-postgres-lite",
-    "ha-backend-redis",
     "ha-backend-redis-lite",
-    "ha-backend-zk",
     "ha-backend-zk-lite",
 ];
 
-/// Checks that the programs of each release compile, unchanged, against the current libraries.
-pub(crate) fn compile_programs(workspace: &Workspace) -> Result<Verdict, Failure> {
-    for release in RELEASES {
-        let folder = workspace.target().join("released").join(format!("{}-on-today", release.commit));
-        // Cargo distinguishes the packages in a target directory by their paths below the root.
-        release.extract(
-            workspace,
-            &folder.join(release.commit),
-            &[release.programs, release.included].concat(),
-        )?;
-        let members: Vec<String> =
-            release.programs.iter().map(|it| format!("{}/{it}", release.commit)).collect();
-        let then =
-            command::capture(git(workspace).args(["show", &format!("{}:Cargo.toml", release.commit)]))?;
-        write(
-            &folder.join("Cargo.toml"),
-            &manifest(&workspace.manifest()?, &parse(&then)?, &members, workspace.root()).to_string(),
-        )?;
-        write(&folder.join("Cargo.lock"), &read(&workspace.root().join("Cargo.lock"))?)?;
-        let mut check = workspace.cargo(["check", "--workspace"]);
-        for member in &members {
-            let path = folder.join(member).join("Cargo.toml");
-            let package = with_examples_as_programs(parse(&read(&path)?)?);
-            write(&path, &package.to_string())?;
-            check.args(feature_flags(&package));
-        }
-        command::run(check.current_dir(&folder).env("CARGO_TARGET_DIR", workspace.target()))?;
+/// Checks that the samples of the release compile against the current libraries, after the [`STEPS`].
+pub(crate) fn compile_samples(workspace: &Workspace) -> Result<Verdict, Failure> {
+    let folder = workspace.target().join("released").join(format!("{RELEASE}-on-today"));
+    // Cargo distinguishes the packages in a target directory by their paths below the root.
+    let tree = folder.join(RELEASE);
+    extract(workspace, &tree, &[SAMPLES, PAGES].concat())?;
+    for step in STEPS {
+        let path = tree.join(step.file);
+        write(&path, &step.apply(&read(&path)?)?)?;
     }
+    let members = SAMPLES.map(|package| format!("{RELEASE}/{package}"));
+    let then = command::capture(git(workspace).args(["show", &format!("{RELEASE}:Cargo.toml")]))?;
+    let root = manifest(&workspace.manifest()?, &parse(&then)?, &members, workspace.root());
+    write(&folder.join("Cargo.toml"), &root.to_string())?;
+    write(&folder.join("Cargo.lock"), &read(&workspace.root().join("Cargo.lock"))?)?;
+    let mut check = workspace.cargo(["check", "--workspace", "--examples", "--test", "*"]);
+    command::run(check.current_dir(&folder).env("CARGO_TARGET_DIR", workspace.target()))?;
     Ok(Verdict::Passed)
 }
 
-/// Turns the examples of `package` into binaries, unless they may need its dev-dependencies.
-/// `cargo check` skips examples, and `--examples` would compile the dev-dependencies of all members.
-fn with_examples_as_programs(mut package: Table) -> Table {
-    if !package.contains_key("dev-dependencies")
-        && !package.contains_key("bin")
-        && let Some(examples) = package.remove("example")
-    {
-        package.insert("bin".to_owned(), examples);
+impl Step {
+    fn apply(&self, text: &str) -> Result<String, Failure> {
+        let Self { file, old, new } = self;
+        if !text.contains(old) {
+            return Err(Failure::new(format!("{file} of {RELEASE} has no `{old}`; remove that step")));
+        }
+        Ok(text.replace(old, new))
     }
-    package
 }
 
-/// The flags that enable each feature of `package` that builds without extra tools.
-fn feature_flags(package: &Table) -> Vec<String> {
-    let name = package["package"]["name"].as_str().unwrap_or_default();
-    let features = package.get("features").and_then(Value::as_table).into_iter().flat_map(Table::keys);
-    let features = features.filter(|feature| !FEATURES_WITH_TOOLS.contains(&feature.as_str()));
-    features.map(|feature| format!("--features={name}/{feature}")).collect()
-}
-
-/// A root manifest for the `members` of a release: its own dependencies, but the current libraries
+/// A root manifest for the `members` of the release: its own dependencies, but the current libraries
 /// and profiles. A member is `COMMIT/FOLDER`.
 fn manifest(today: &Table, then: &Table, members: &[String], root: &Path) -> Table {
     let (package, mut dependencies) =
@@ -208,82 +99,52 @@ fn parse(manifest: &str) -> Result<Table, Failure> {
     manifest.parse().map_err(Failure::because("parse a manifest of a release"))
 }
 
-impl Release {
-    pub(crate) fn has_hactl(self) -> bool {
-        self.programs.contains(&"hactl")
+/// Builds `platform` and `hactl` of the release for all stores, and returns their folder.
+///
+/// Cargo shares its build directory with the current tests, so it compiles only the crates of the
+/// release itself. Before 1.91 it has no build directory, and compiles everything.
+pub(crate) fn build(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    let folder = workspace.target().join("released").join(RELEASE);
+    let (target, programs) = (folder.join("target"), folder.join("target/debug"));
+    // A commit never changes, so its programs stay valid, even in a copy of `folder`.
+    if ["platform", "hactl"].iter().all(|name| programs.join(name).is_file()) {
+        println!("{RELEASE} is built: {}", programs.display());
+        return Ok(programs);
     }
-
-    /// Builds its `platform` with these features, and its `hactl`. Returns the folder that has
-    /// them.
-    pub(crate) fn build(self, workspace: &Workspace, features: &[&str]) -> Result<PathBuf, Failure> {
-        let folder = workspace.target().join("released").join(self.commit);
-        if self.shares_dependencies {
-            return self.build_as_tests(workspace, &folder);
-        }
-        self.extract(workspace, &folder, &[])?;
-        let mut build =
-            workspace.cargo(["build", "--locked", "--package", "ha-examples", "--bin", "platform"]);
-        if self.has_hactl() {
-            build.args(["--package", "hactl", "--bin", "hactl"]);
-        }
-        build.args(features.iter().map(|feature| format!("--features=ha-examples/{feature}")));
-        // In a shared target directory, cargo would confuse the crates of the two trees.
-        let target = folder.join("target");
-        build.current_dir(&folder).env("CARGO_TARGET_DIR", &target);
-        build.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");
-        if self.needs_protoc && features.contains(&"etcd") {
-            build.env("PROTOC", setup::protoc(workspace)?);
-        }
-        command::run(&mut build)?;
-        Ok(target.join("debug"))
-    }
-
-    /// Builds both programs for all stores, and compiles only the crates of the release itself.
-    ///
-    /// Cargo shares its build directory with the current tests, and puts only the programs into
-    /// `folder`. Before 1.91 it has no build directory, and compiles everything in `folder`.
-    fn build_as_tests(self, workspace: &Workspace, folder: &Path) -> Result<PathBuf, Failure> {
-        let (target, programs) = (folder.join("target"), folder.join("target/debug"));
-        // A commit never changes, so its programs stay valid, even in a copy of `folder`.
-        if ["platform", "hactl"].iter().all(|name| programs.join(name).is_file()) {
-            println!("{} is built: {}", self.commit, programs.display());
-            return Ok(programs);
-        }
-        self.sources(workspace)?;
-        // Building an example makes cargo use the features of the tests.
-        create_directory(&folder.join("xtask/examples"))?;
-        write(&folder.join("xtask/examples/empty.rs"), "//! Does nothing.\nfn main() {}\n")?;
-        // The lock file keeps all versions but those of the members. Only the default members are
-        // built, because the others would change the features of the dependencies.
-        let mut build = workspace.cargo(["build", "--profile", "test", "--example", "empty"]);
-        build.args(["--bin", "platform", "--bin", "hactl"]);
-        build.args(OPTIMISED.map(|package| format!("--config=profile.test.package.{package}.opt-level=0")));
-        build.current_dir(folder).env("CARGO_INCREMENTAL", "0");
-        command::run(build.env("CARGO_TARGET_DIR", target).env("CARGO_BUILD_BUILD_DIR", workspace.target()))?;
-        Ok(programs)
-    }
-
-    /// Extracts its whole tree, which can share the current target directory, and returns the root.
-    pub(crate) fn sources(self, workspace: &Workspace) -> Result<PathBuf, Failure> {
-        let folder = workspace.target().join("released").join(self.commit);
-        self.extract(workspace, &folder, &[])?;
-        let root = folder.join("Cargo.toml");
-        write(&root, &with_commit_in_version(&read(&root)?, self.commit)?)?;
-        Ok(folder)
-    }
-
-    /// Extracts its `paths` into `folder`, or the whole tree if `paths` is empty.
-    fn extract(self, workspace: &Workspace, folder: &Path, paths: &[&str]) -> Result<(), Failure> {
-        create_directory(folder)?;
-        let archive = folder.with_extension("tar");
-        command::run(git(workspace).args(["archive", "--output"]).arg(&archive).arg(self.commit).args(paths))
-            .map_err(Failure::because("read a release (a shallow clone needs `git fetch --unshallow`)"))?;
-        // The files get the time of their commit, so a second run compiles nothing.
-        command::run(Command::new("tar").arg("-xf").arg(&archive).arg("-C").arg(folder))
-    }
+    sources(workspace)?;
+    // Building an example makes cargo use the features of the tests.
+    create_directory(&folder.join("xtask/examples"))?;
+    write(&folder.join("xtask/examples/empty.rs"), "//! Does nothing.\nfn main() {}\n")?;
+    // The lock file keeps all versions but those of the members. Only the default members are
+    // built, because the others would change the features of the dependencies.
+    let mut build = workspace.cargo(["build", "--profile", "test", "--example", "empty"]);
+    build.args(["--bin", "platform", "--bin", "hactl"]);
+    build.args(OPTIMISED.map(|package| format!("--config=profile.test.package.{package}.opt-level=0")));
+    build.current_dir(&folder).env("CARGO_INCREMENTAL", "0");
+    command::run(build.env("CARGO_TARGET_DIR", target).env("CARGO_BUILD_BUILD_DIR", workspace.target()))?;
+    Ok(programs)
 }
 
-/// The root manifest of a release with a version such as `0.1.0+a4be32a`. With the current version,
+/// Extracts the whole tree of the release, which can share the current target directory, and returns the root.
+pub(crate) fn sources(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    let folder = workspace.target().join("released").join(RELEASE);
+    extract(workspace, &folder, &[])?;
+    let root = folder.join("Cargo.toml");
+    write(&root, &with_commit_in_version(&read(&root)?, RELEASE)?)?;
+    Ok(folder)
+}
+
+/// Extracts `paths` of the release into `folder`, or the whole tree if `paths` is empty.
+fn extract(workspace: &Workspace, folder: &Path, paths: &[&str]) -> Result<(), Failure> {
+    create_directory(folder)?;
+    let archive = folder.with_extension("tar");
+    command::run(git(workspace).args(["archive", "--output"]).arg(&archive).arg(RELEASE).args(paths))
+        .map_err(Failure::because("read a release (a shallow clone needs `git fetch --unshallow`)"))?;
+    // The files get the time of their commit, so a second run compiles nothing.
+    command::run(Command::new("tar").arg("-xf").arg(&archive).arg("-C").arg(folder))
+}
+
+/// The root manifest of a release with a version such as `0.1.0+22cda738`. With the current version,
 /// cargo would confuse the crates of the two trees.
 fn with_commit_in_version(root: &str, commit: &str) -> Result<String, Failure> {
     let manifest = parse(root)?;
@@ -346,17 +207,9 @@ mod tests {
     }
 
     #[test]
-    fn old_examples_are_checked_unless_they_may_need_dev_dependencies() {
-        let plain = "[[example]]\nname = \"e\"\n";
-        let checked = with_examples_as_programs(parse(plain).unwrap());
-        assert_eq!(checked, parse("[[bin]]\nname = \"e\"\n").unwrap());
-        let with_more = parse(&format!("{plain}[dev-dependencies]\n")).unwrap();
-        assert_eq!(with_examples_as_programs(with_more.clone()), with_more);
-    }
-
-    #[test]
-    fn old_programs_are_checked_with_each_feature_that_needs_no_tool() {
-        let package = parse("[package]\nname = \"p\"\n[features]\nkerberos = []\nzk = []\n").unwrap();
-        assert_eq!(feature_flags(&package), ["--features=p/zk"]);
+    fn a_step_changes_its_sample_or_fails() {
+        let step = Step { file: "page.md", old: "run(", new: "run_with((), " };
+        assert_eq!(step.apply("a.run(f); b.run(g)").unwrap(), "a.run_with((), f); b.run_with((), g)");
+        assert!(step.apply("a.next()").unwrap_err().to_string().contains("page.md"));
     }
 }

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::failure::Failure;
-use crate::released::{RELEASES, Release};
+use crate::released::{self, RELEASE};
 use crate::stage::{self, Stage, Tier, Verdict};
 use crate::transport::Build;
 use crate::workspace::Workspace;
@@ -18,7 +18,7 @@ pub(crate) const FUZZ_SECONDS: u64 = 600;
 /// How many seeds each fuzz target runs in one process, well within its CPU time limit.
 const SEEDS_PER_BATCH: u64 = 50_000;
 
-const STORES: &[&str] = &["local", "etcd", "zk", "redis", "postgres"];
+const STORES: &[&str] = &["local", "etcd", "zk", "redis", "postgres", "mysql"];
 
 /// How many seeds each fuzz target runs for a merge, and how many batches in the full check.
 const SEEDS_PER_MERGE: u64 = 10_000;
@@ -95,87 +95,36 @@ pub(crate) fn matrix(workspace: &Workspace, names: &[&str]) -> Result<(), Failur
     report.into_result("soak matrix")
 }
 
-/// How much of the upgrade is tested.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Part {
-    All,
-    /// A released `hactl` worker together with new ones, on a work-set that uses current features.
-    Workers,
-}
-
-/// Runs old and new processes side by side: the platform and `hactl`, each with a released version.
-/// `choice` selects releases and stores. If it selects none, all are used.
-pub(crate) fn upgrade(workspace: &Workspace, part: Part, choice: &[&str]) -> Result<(), Failure> {
-    let rounds = plan(part, choice)?;
+/// Runs processes of the last release beside current ones: the platform, and then scenarios of `hactl`.
+pub(crate) fn upgrade(workspace: &Workspace, choice: &[&str]) -> Result<(), Failure> {
+    let stores = chosen_stores(choice)?;
     setup::run(workspace)?;
-    let mut summary = String::new();
-    for Round { release, stores, lacking } in rounds {
-        if !stores.is_empty() {
-            beside(workspace, part, release, &stores)?;
-            summary += &format!("\npassed beside {}: {}", release.commit, stores.join(", "));
-        }
-        if !lacking.is_empty() {
-            summary +=
-                &format!("\nskipped beside {}, which lacks it: {}", release.commit, lacking.join(", "));
-        }
+    let programs = released::build(workspace)?;
+    let hactl = programs.join("hactl").display().to_string();
+    for store in &stores {
+        platform_beside(workspace, &programs.join("platform"), store)?;
+        let scenarios = format!("upgrade::{}::", if *store == "local" { "file" } else { store });
+        let old = [("HA_TEST_RELEASED_HACTL", hactl.as_str())];
+        suite::soak(workspace, "hactl_scenarios", &old, &["--test-threads", "4", &scenarios])?;
     }
-    println!("{summary}");
+    println!("\npassed beside {RELEASE}: {}", stores.join(", "));
     Ok(())
 }
 
-/// One release, and which of the selected stores it supports and lacks.
-#[derive(Debug)]
-struct Round {
-    release: Release,
-    stores: Vec<&'static str>,
-    lacking: Vec<&'static str>,
-}
-
-fn plan(part: Part, choice: &[&str]) -> Result<Vec<Round>, Failure> {
-    let commits = RELEASES.map(|release| release.commit);
-    if let Some(unknown) = choice.iter().find(|word| !STORES.contains(word) && !commits.contains(word)) {
-        let (stores, commits) = (STORES.join(", "), commits.join(", "));
+/// The stores that `choice` names, or else all. It may also name the release.
+fn chosen_stores(choice: &[&str]) -> Result<Vec<&'static str>, Failure> {
+    if let Some(unknown) = choice.iter().find(|word| !STORES.contains(word) && **word != RELEASE) {
         return Err(Failure::new(format!(
-            "unknown store or release `{unknown}`; there are {stores}, and {commits}"
+            "unknown store or release `{unknown}`; there are {}, and the release {RELEASE}",
+            STORES.join(", ")
         )));
     }
-    let is_chosen =
-        |name: &str, all: &[&str]| choice.contains(&name) || !all.iter().any(|it| choice.contains(it));
-    let round = |release: Release| {
-        let chosen = STORES.iter().copied().filter(|store| is_chosen(store, STORES));
-        let (stores, lacking) = chosen.partition(|store| *store != "postgres" || release.has_postgres);
-        Round { release, stores, lacking }
-    };
-    let releases = RELEASES.into_iter().filter(|it| is_chosen(it.commit, &commits));
-    let rounds: Vec<Round> = releases.filter(|it| part == Part::All || it.has_hactl()).map(round).collect();
-    if rounds.iter().all(|round| round.stores.is_empty()) {
-        return Err(Failure::new(
-            "nothing would run: that release lacks the store, or `hactl`; name a later one",
-        ));
-    }
-    Ok(rounds)
-}
-
-fn beside(workspace: &Workspace, part: Part, release: Release, stores: &[&str]) -> Result<(), Failure> {
-    let servers: Vec<&str> = stores.iter().copied().filter(|store| *store != "local").collect();
-    let programs = release.build(workspace, &servers)?;
-    let hactl = programs.join("hactl").display().to_string();
-    for store in stores {
-        if part == Part::All {
-            platform_beside(workspace, release, &programs.join("platform"), store)?;
-        }
-        if release.has_hactl() {
-            let only = if part == Part::Workers { "workers::" } else { "" };
-            let scenarios = format!("upgrade::{}::{only}", if *store == "local" { "file" } else { store });
-            let old = [("HA_TEST_RELEASE", release.commit), ("HA_TEST_RELEASED_HACTL", &hactl)];
-            suite::soak(workspace, "hactl_scenarios", &old, &["--test-threads", "4", &scenarios])?;
-        }
-    }
-    Ok(())
+    let named = Vec::from_iter(STORES.iter().copied().filter(|store| choice.contains(store)));
+    Ok(if named.is_empty() { STORES.to_vec() } else { named })
 }
 
 /// Runs the platform on `store`. Every second process is the `old` program.
-fn platform_beside(workspace: &Workspace, release: Release, old: &Path, store: &str) -> Result<(), Failure> {
+fn platform_beside(workspace: &Workspace, old: &Path, store: &str) -> Result<(), Failure> {
     if store == "local" {
         // Building a test program of the examples also builds their binaries, with the same
         // features as all other tests.
@@ -184,14 +133,11 @@ fn platform_beside(workspace: &Workspace, release: Release, old: &Path, store: &
             Command::new(workspace.target().join("debug/platform")).arg("--beside").arg(old),
         );
     }
-    // If the formats differ, old and new processes cannot use a namespace at the same time. A
-    // separate test covers that.
-    let arguments: &[&str] = if store == "redis" && !release.shares_redis { &["--ignored"] } else { &[] };
     suite::soak(
         workspace,
         &format!("{store}_platform"),
         &[("HA_TEST_BESIDE", &old.display().to_string())],
-        arguments,
+        &[],
     )
 }
 
@@ -199,36 +145,15 @@ fn platform_beside(workspace: &Workspace, release: Release, old: &Path, store: &
 mod tests {
     use super::*;
 
-    /// Each release with its stores, and after `-` those that it skips.
-    fn planned(part: Part, choice: &[&str]) -> Vec<String> {
-        let line =
-            |it: Round| format!("{} {} -{}", it.release.commit, it.stores.join(","), it.lacking.join(","));
-        plan(part, choice).unwrap().into_iter().map(line).collect()
-    }
-
     #[test]
     fn an_unknown_word_is_refused_with_the_known_ones() {
-        let failure = plan(Part::All, &["zookeeper"]).unwrap_err().to_string();
-        assert!(
-            failure.contains("`zookeeper`; there are local, etcd, zk, redis, postgres, and 7cf2303"),
-            "{failure}"
-        );
+        let failure = chosen_stores(&["zookeeper"]).unwrap_err().to_string();
+        assert!(failure.contains("`zookeeper`; there are local, etcd, zk"), "{failure}");
     }
 
     #[test]
-    fn a_release_and_a_store_are_chosen_in_any_order() {
-        assert_eq!(planned(Part::All, &["postgres", "a4be32a"]), ["a4be32a postgres -"]);
-        assert_eq!(planned(Part::All, &["a4be32a"]), ["a4be32a local,etcd,zk,redis,postgres -"]);
-        assert_eq!(planned(Part::All, &[]).len(), RELEASES.len());
-    }
-
-    #[test]
-    fn a_release_skips_a_store_that_it_lacks_and_a_run_of_nothing_fails() {
-        assert_eq!(
-            planned(Part::Workers, &["zk", "postgres"])[..2],
-            ["2ca5d23 zk -postgres", "a4be32a zk,postgres -"]
-        );
-        assert!(plan(Part::All, &["2ca5d23", "postgres"]).is_err());
-        assert!(plan(Part::Workers, &["7cf2303"]).is_err());
+    fn all_stores_run_unless_some_are_named() {
+        assert_eq!(chosen_stores(&[RELEASE]).unwrap(), STORES);
+        assert_eq!(chosen_stores(&["postgres", RELEASE, "zk"]).unwrap(), ["zk", "postgres"]);
     }
 }

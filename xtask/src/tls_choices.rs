@@ -29,10 +29,32 @@ async fn main() -> Result<(), ha::Error> {
 /// Each feature of the service, and the crates that its build must not have.
 const CHOICES: [(&str, &[&str]); 3] =
     [("none", &["rustls", "ring", "aws-lc-sys", "cc"]), ("ring", &["aws-lc-sys"]), ("own", &["aws-lc-sys"])];
-const BACKENDS: [&str; 4] = ["etcd", "postgres", "redis", "zk"];
+const BACKENDS: [&str; 6] = ["etcd", "kubernetes", "mysql", "postgres", "redis", "zk"];
+
+/// The stores of the service. Kubernetes needs TLS, so only the choices with a provider add it.
+const MANIFEST: &str = r#"
+[package]
+name = "service"
+edition = "2024"
+[workspace]
+[profile.dev]
+debug = false
+[features]
+none = []
+ring = ["ha-toolkit/tls-ring", "ha-toolkit/kubernetes-lite", "dep:k8s-openapi"]
+own = ["ha-toolkit/tls-own-provider", "ha-toolkit/kubernetes-lite", "dep:k8s-openapi", "dep:rustls"]
+[dependencies]
+k8s-openapi = { version = "0.28", optional = true, features = ["earliest"] }
+rustls = { version = "0.23", optional = true, default-features = false, features = ["ring"] }
+tokio = { version = "1", features = ["macros", "rt-multi-thread"] }
+[dependencies.ha-toolkit]
+features = ["etcd-lite", "mysql-lite", "postgres-lite", "redis-lite", "zk-lite"]
+"#;
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
-    BACKENDS.iter().try_for_each(|store| keeps_tls_without_default_features(workspace, store))?;
+    BACKENDS.iter().try_for_each(|store| has_tls_by_default(workspace, store))?;
+    postgres_needs_a_choice(workspace)?;
+    etcd_client_chooses_no_provider(workspace)?;
     let folder = workspace.target().join("tls-choices");
     write_service(workspace, &folder).map_err(Failure::because("write the service"))?;
     let redis = Redis::start(workspace, &folder)?;
@@ -69,26 +91,35 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(Verdict::Passed)
 }
 
-/// Released programs may name a backend with `default-features = false`.
-fn keeps_tls_without_default_features(workspace: &Workspace, store: &str) -> Result<(), Failure> {
+fn has_tls_by_default(workspace: &Workspace, store: &str) -> Result<(), Failure> {
     let package = format!("ha-backend-{store}");
-    let mut tree =
-        workspace.cargo(["tree", "--edges=normal", "--no-default-features", "--package", &package]);
-    if !command::capture(&mut tree)?.contains("aws-lc-rs") {
-        return Err(Failure::new(format!("{package} has no TLS without its default features")));
+    if !has_aws_lc(workspace, &["--package", &package])? {
+        return Err(Failure::new(format!("{package} has no TLS with its default features")));
     }
     Ok(())
 }
 
+/// Without TLS, PostgreSQL's default `sslmode=prefer` would connect in plain text.
+fn postgres_needs_a_choice(workspace: &Workspace) -> Result<(), Failure> {
+    let mut check = workspace.cargo(["check", "--package=ha-backend-postgres", "--no-default-features"]);
+    refuses(&mut check, "has no TLS without its default features")?;
+    command::run(check.arg("--features=plain-text"))
+}
+
+fn etcd_client_chooses_no_provider(workspace: &Workspace) -> Result<(), Failure> {
+    if has_aws_lc(workspace, &["--package=ha-toolkit", "--features=etcd-client,tls-ring"])? {
+        return Err(Failure::new("the feature `etcd-client` brings aws-lc-rs"));
+    }
+    Ok(())
+}
+
+fn has_aws_lc(workspace: &Workspace, selection: &[&str]) -> Result<bool, Failure> {
+    let tree = command::capture(workspace.cargo(["tree", "--edges=normal"]).args(selection))?;
+    Ok(tree.contains("aws-lc-rs"))
+}
+
 fn write_service(workspace: &Workspace, folder: &Path) -> Result<(), Box<dyn std::error::Error>> {
-    let manifest = format!(
-        "[package]\nname = \"service\"\nedition = \"2024\"\n[workspace]\n[profile.dev]\ndebug = false\n\
-         [features]\nnone = []\nring = [\"ha-toolkit/tls-ring\"]\nown = [\"ha-toolkit/tls-own-provider\", \"dep:rustls\"]\n\
-         [dependencies]\ntokio = {{ version = \"1\", features = [\"macros\", \"rt-multi-thread\"] }}\n\
-         rustls = {{ version = \"0.23\", optional = true, default-features = false, features = [\"ring\"] }}\n\
-         ha-toolkit = {{ path = {:?}, features = [\"etcd-lite\", \"postgres-lite\", \"redis-lite\", \"zk-lite\"] }}\n",
-        workspace.root().join("ha-toolkit"),
-    );
+    let manifest = format!("{MANIFEST}path = {:?}\n", workspace.root().join("ha-toolkit"));
     create_directory(&folder.join("src")).map_err(|failure| failure.to_string())?;
     fs::write(folder.join("Cargo.toml"), manifest)?;
     fs::write(folder.join("src/main.rs"), PROGRAM)?;
@@ -96,11 +127,11 @@ fn write_service(workspace: &Workspace, folder: &Path) -> Result<(), Box<dyn std
     Ok(())
 }
 
-fn refuses(service: &mut Command, words: &str) -> Result<(), Failure> {
-    let output = service.output().map_err(Failure::because("start the service"))?;
+fn refuses(program: &mut Command, words: &str) -> Result<(), Failure> {
+    let output = program.output().map_err(Failure::because(format!("start {program:?}")))?;
     let said = String::from_utf8_lossy(&output.stderr);
     if output.status.success() || !said.contains(words) {
-        return Err(Failure::new(format!("the service should fail with {words:?}, and said {said:?}")));
+        return Err(Failure::new(format!("{program:?} should fail with {words:?}, and said {said:?}")));
     }
     Ok(())
 }

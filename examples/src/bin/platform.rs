@@ -27,8 +27,6 @@ fn perform() -> Result<ExitCode, Failure> {
             return Ok(ExitCode::from(u8::from(!verdict.passed())));
         }
         Command::Act(arguments) => return Ok(platform::act(&arguments)),
-        Command::Node => return platform::live().map(|()| ExitCode::SUCCESS),
-        Command::Tracker => return platform::track().map(|()| ExitCode::SUCCESS),
         Command::Verify { folder, json } => {
             let verdict = platform::verify(&folder);
             (platform::show(&verdict, json, colour), verdict.passed())

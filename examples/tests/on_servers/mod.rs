@@ -12,8 +12,8 @@ use ha_conformance::servers::{Folder, Process};
 use ha_conformance::timed_out;
 use serde_json::Value;
 
-/// The variable in which `cargo xtask soak upgrade` passes the `platform` of an earlier release.
-pub(crate) const BESIDE: &str = "HA_TEST_BESIDE";
+/// The variable in which `cargo xtask soak upgrade` passes the `platform` of the last release.
+const BESIDE: &str = "HA_TEST_BESIDE";
 
 /// How long each server stays down.
 const GONE: Duration = Duration::from_secs(1);

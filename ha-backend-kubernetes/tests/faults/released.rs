@@ -19,9 +19,6 @@ use kube::{Api, Client, ResourceExt};
 
 use crate::{Shared, backend, connect, fresh};
 
-#[path = "../released/7421d15f/api.rs"]
-mod api_of_7421d15f;
-
 const OF_7421D15F: Dump = Dump::new(
     include_str!("../../../tests/released/7421d15f/kubernetes.txt"),
     include_str!("../../../tests/released/7421d15f/kubernetes.entries"),
@@ -52,7 +49,7 @@ pub(crate) const TESTS: &[Shared] = ha_conformance::tests!("released":
     each_move_of_9db3a6d2_continues,
     each_move_of_22cda738_continues,
     the_annotation_of_leaders_is_written_as_43b8afe9_wrote_it,
-    each_option_of_a_url_of_7421d15f_is_known,
+    each_option_of_a_url_is_known,
     a_namespace_with_the_newest_formats_can_be_dumped,
     a_namespace_in_each_state_of_a_move_can_be_dumped,
 );
@@ -144,7 +141,7 @@ fn the_annotation_of_leaders_is_written_as_43b8afe9_wrote_it(cluster: &Kubernete
     });
 }
 
-fn each_option_of_a_url_of_7421d15f_is_known(_: &Kubernetes) {
+fn each_option_of_a_url_is_known(_: &Kubernetes) {
     backend("kubernetes://");
     backend("kubernetes://?namespace=apps&kubeconfig=/missing/config&context=test&first_use=hold");
     backend("kubernetes://?timeout=1s&hold=30s&first_use=grant");

@@ -10,9 +10,8 @@ use rusqlite::Connection;
 use crate::Test;
 use crate::site::{self, FOR_EVER, LONG, Place};
 
-pub(crate) const TESTS: &[Test] = &[
-    ("bells::a_waiter_sleeps_through_commits_elsewhere_and_hears_its_turn", sleeps_through),
-];
+pub(crate) const TESTS: &[Test] =
+    &[("bells::a_waiter_sleeps_through_commits_elsewhere_and_hears_its_turn", sleeps_through)];
 
 /// More than the list of changes keeps.
 const COMMITS: usize = 9_000;

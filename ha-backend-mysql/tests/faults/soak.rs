@@ -37,7 +37,7 @@ async fn soak(span: Duration) {
     let worker = node(&server.url(), "worker", TTL).await;
     let throughout = worker.mutex("throughout").unwrap().acquire().await.unwrap();
     let work = jobs(&worker, span);
-    let runner = tokio::spawn(async move { work.run(8, |_| async { Ok(()) }).await });
+    let runner = tokio::spawn(async move { work.run_with(8, (), |(), _| async { Ok(()) }).await });
     let mut ticks = tokio::time::interval(Duration::from_secs(1));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut second = 0;

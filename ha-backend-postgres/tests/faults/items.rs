@@ -155,7 +155,7 @@ async fn a_runner_keeps_the_limit_and_a_caller_gets_the_result() {
     let (url, running, most) = (&server.url(), &AtomicUsize::new(0), &AtomicUsize::new(0));
     let (work, jobs) = (jobs(&worker), jobs(&caller));
     jobs.set_max_running(Some(2)).await.unwrap();
-    let runner = work.run(8, |attempt| async move {
+    let runner = work.run_with(8, (), |(), attempt| async move {
         most.fetch_max(running.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
         let effect = "insert into effects select $2 where ha.complete('faults', $1)";
         client(url).await.execute(effect, &[&attempt.to_fence().to_string(), &attempt.id()]).await?;

@@ -40,36 +40,27 @@ const SOURCES_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2
 const TARGETS_OF_9DB3A6D2: &str = include_str!("../../../tests/released/9db3a6d2/targets/postgres.sql");
 const SOURCES_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/sources/postgres.sql");
 const TARGETS_OF_22CDA738: &str = include_str!("../../../tests/released/22cda738/targets/postgres.sql");
-const CALLS_OF_A4BE32A: &str = include_str!("../released/a4be32a/calls.sql");
-const CALLS_OF_7421D15F: &str = include_str!("../released/7421d15f/calls.sql");
-const CALLS_OF_43B8AFE9: &str = include_str!("../released/43b8afe9/calls.sql");
-const CALLS_OF_9DB3A6D2: &str = include_str!("../released/9db3a6d2/calls.sql");
+const CALLS: &str = include_str!("calls.sql");
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("released", run:
     what_processes_of_a4be32a_held_stays_held_until_they_are_gone,
     what_a4be32a_stored_is_there_after_its_processes_have_ended,
     what_transactions_added_and_completed_under_a4be32a_counts,
-    each_call_of_a4be32a_works_on_its_own_schema,
-    each_call_of_a4be32a_works_on_a_new_schema,
     what_processes_of_7421d15f_held_stays_held_until_they_are_gone,
     what_7421d15f_stored_is_there_after_its_processes_have_ended,
     what_transactions_added_under_7421d15f_keeps_its_options,
-    each_call_of_7421d15f_works_on_its_own_schema,
-    each_call_of_7421d15f_works_on_a_new_schema,
     the_grants_of_7421d15f_cover_keys_after_an_upgrade_by_a_superuser,
     what_processes_of_43b8afe9_held_stays_held_until_they_are_gone,
     what_43b8afe9_stored_is_there_after_its_processes_have_ended,
     what_transactions_added_under_43b8afe9_keeps_its_keys_and_its_order,
-    each_call_of_43b8afe9_works_on_its_own_schema,
-    each_call_of_43b8afe9_works_on_a_new_schema,
-    each_call_of_7421d15f_works_on_the_schema_of_43b8afe9,
     what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone,
     what_processes_of_22cda738_held_stays_held_until_they_are_gone,
     what_9db3a6d2_stored_is_there_after_its_processes_have_ended,
     what_22cda738_stored_is_there_after_its_processes_have_ended,
     each_move_of_9db3a6d2_continues,
     each_move_of_22cda738_continues,
-    each_call_of_9db3a6d2_works_on_its_own_schema,
+    each_call_works_on_a_new_schema,
+    each_call_works_on_the_schema_of_each_format,
     the_dump_of_each_release_moves_whole,
     a_namespace_with_the_newest_formats_can_be_dumped,
     a_namespace_in_each_state_of_a_move_can_be_dumped,
@@ -126,14 +117,6 @@ async fn what_transactions_added_and_completed_under_a4be32a_counts() {
     assert_eq!((stats.ready, stats.claimed, stats.done), (0, 1, 2));
 }
 
-async fn each_call_of_a4be32a_works_on_its_own_schema() {
-    each_call_works(&load(OF_A4BE32A, "now() + ttl"), CALLS_OF_A4BE32A).await;
-}
-
-async fn each_call_of_a4be32a_works_on_a_new_schema() {
-    each_call_works(&start(&[]), CALLS_OF_A4BE32A).await;
-}
-
 async fn what_processes_of_7421d15f_held_stays_held_until_they_are_gone() {
     let server = load(OF_7421D15F, "now() + ttl");
     Box::pin(released::judge(|| connect(&server.url()), OF_7421D15F.entries)).await;
@@ -154,14 +137,6 @@ async fn what_transactions_added_under_7421d15f_keeps_its_options() {
     assert_eq!((claim.id(), *claim.item(), &*claim.headers()["tenant"]), ("urgent", 2, "ä \"b\""));
     assert!(claim.complete(&()).await.unwrap().is_applied());
     assert_eq!(next(&billing).await.id(), "plain");
-}
-
-async fn each_call_of_7421d15f_works_on_its_own_schema() {
-    each_call_works(&load(OF_7421D15F, "now() + ttl"), CALLS_OF_7421D15F).await;
-}
-
-async fn each_call_of_7421d15f_works_on_a_new_schema() {
-    each_call_works(&start(&[]), CALLS_OF_7421D15F).await;
 }
 
 async fn the_grants_of_7421d15f_cover_keys_after_an_upgrade_by_a_superuser() {
@@ -210,23 +185,6 @@ async fn what_transactions_added_under_43b8afe9_keeps_its_keys_and_its_order() {
         }
     }
     assert_eq!(sql(&server, "select count(*) from ha.outbox"), "0");
-}
-
-async fn each_call_of_43b8afe9_works_on_its_own_schema() {
-    let server = load(OF_43B8AFE9, "now() + ttl");
-    enable_keys(&server, "pins").await;
-    each_call_works(&server, CALLS_OF_43B8AFE9).await;
-}
-
-async fn each_call_of_43b8afe9_works_on_a_new_schema() {
-    let server = start(&[]);
-    enable_keys(&server, "pins").await;
-    each_call_works(&server, CALLS_OF_43B8AFE9).await;
-}
-
-/// The processes of both releases send these calls.
-async fn each_call_of_7421d15f_works_on_the_schema_of_43b8afe9() {
-    each_call_works(&load(OF_43B8AFE9, "now() + ttl"), CALLS_OF_7421D15F).await;
 }
 
 async fn what_processes_of_9db3a6d2_held_stays_held_until_they_are_gone() {
@@ -283,34 +241,46 @@ async fn open_to_producers(server: &Postgres) -> Vec<&'static str> {
     open
 }
 
-async fn each_call_of_9db3a6d2_works_on_its_own_schema() {
-    let server = load_without_sessions(SOURCES_OF_9DB3A6D2);
-    let _today = node(&server, "stayed", "today").await;
-    assert!(check_answers(&server, CALLS_OF_9DB3A6D2).await > 10, "calls are missing");
+async fn each_call_works_on_a_new_schema() {
+    each_call_works(&start(&[])).await;
 }
 
-/// Runs `calls` as the owner of the store, once a process of today has opened it.
-async fn each_call_works(server: &Postgres, calls: &str) {
+async fn each_call_works_on_the_schema_of_each_format() {
+    for dump in [OF_A4BE32A, OF_7421D15F, OF_43B8AFE9, OF_22CDA738] {
+        each_call_works(&load(dump, "now() + ttl")).await;
+    }
+}
+
+/// Runs the calls as the owner of the store, once a process of today has opened it.
+async fn each_call_works(server: &Postgres) {
     sql(server, "create role service; grant service to app");
     let today = node(server, "pins", "today").await;
     let mutex = today.mutex("m").unwrap();
     let released = soon("a grant", mutex.acquire()).await.unwrap();
-    let calls = calls.replace(":'released'", &format!("'{}'", released.to_fence()));
+    let mut calls = CALLS.replace(":'released'", &format!("'{}'", released.to_fence()));
     released.release().await.unwrap();
-    let (held, billing) = (mutex.acquire().await.unwrap(), billing(&today));
-    billing.add_all(["a", "b", "c"].map(|id| Item::new(id, 0))).await.unwrap();
-    let claims = [next(&billing).await, next(&billing).await, next(&billing).await];
-    let mut calls = calls.replace(":'held'", &format!("'{}'", held.to_fence()));
-    for (number, claim) in claims.iter().enumerate() {
-        calls = calls.replace(&format!(":'claim{number}'"), &format!("'{}'", claim.to_fence()));
+    let held = mutex.acquire().await.unwrap();
+    calls = calls.replace(":'held'", &format!("'{}'", held.to_fence()));
+
+    let billing = billing(&today);
+    let orders = today.work_set("orders").unwrap();
+    orders.enable_keys(OnDeadLetter::Block).await.unwrap();
+    let mut claims = Vec::new();
+    for (name, work_set) in
+        [("claim0", &billing), ("claim1", &billing), ("claim2", &billing), ("keyed", &orders)]
+    {
+        work_set.add(name, &0).await.unwrap();
+        let claim = next(work_set).await;
+        calls = calls.replace(&format!(":'{name}'"), &format!("'{}'", claim.to_fence()));
+        claims.push(claim);
     }
 
-    assert!(check_answers(server, &calls).await > 20, "calls are missing");
-    let added = [next(&billing).await, next(&billing).await];
-    assert_eq!(
-        added.each_ref().map(|claim| (claim.id(), *claim.item())),
-        [("by position", 1), ("by name", 2)]
-    );
+    assert!(check_answers(server, &calls).await > 70, "calls are missing");
+    for work_set in [&billing, &orders] {
+        let added = [next(work_set).await, next(work_set).await];
+        let found = added.each_ref().map(|claim| (claim.id(), *claim.item()));
+        assert_eq!(found, [("by position", 1), ("by name", 2)], "{}", work_set.name());
+    }
 }
 
 /// Compares the answer to each of `calls` with the pinned one, and returns their number.
@@ -394,12 +364,6 @@ fn statements(server: &Postgres) -> String {
 async fn node(server: &Postgres, namespace: &str, name: &str) -> Coordinator {
     let builder = Coordinator::builder(connect(&server.url())).namespace(namespace).node(name);
     builder.ttl(released::TTL).connect_timeout(LONG).connect().await.unwrap()
-}
-
-async fn enable_keys(server: &Postgres, namespace: &str) {
-    let operator = node(server, namespace, "operator").await;
-    billing(&operator).enable_keys(OnDeadLetter::Block).await.unwrap();
-    operator.shutdown(LONG).await.unwrap();
 }
 
 fn billing(node: &Coordinator) -> WorkSet<u32> {

@@ -87,7 +87,7 @@ async fn work_off(work: &WorkSet<u32>, next: &mut u32, count: u32) -> f64 {
     work.add_all((*next..*next + count).map(|number| Item::new(number.to_string(), number))).await.unwrap();
     *next += count;
     let (started, calls, all_called) = (Instant::now(), AtomicU32::new(0), tokio::sync::Notify::new());
-    let handler = |attempt: Attempt<u32>| {
+    let handler = |(), attempt: Attempt<u32>| {
         assert_eq!(attempt.number(), 1);
         if calls.fetch_add(1, Ordering::Relaxed) + 1 == count {
             all_called.notify_one();
@@ -99,7 +99,7 @@ async fn work_off(work: &WorkSet<u32>, next: &mut u32, count: u32) -> f64 {
         work.wait_drained().await.unwrap()
     };
     tokio::select! {
-        end = work.run(24, handler) => panic!("the runner has ended with {end:?}"),
+        end = work.run_with(24, (), handler) => panic!("the runner has ended with {end:?}"),
         stats = drained => assert_eq!((stats.done, stats.dead), (u64::from(*next), 0)),
     }
     assert_eq!(calls.into_inner(), count);
@@ -140,8 +140,8 @@ async fn hung_transactions(span: Duration) {
 /// Starts a runner on `node`, which counts its attempts.
 fn start_runner(runners: &mut JoinSet<()>, node: &Coordinator, attempts: &Arc<AtomicU32>) {
     let (work, attempts) = (jobs(node), Arc::clone(attempts));
-    let handler = move |_| std::future::ready(Ok(attempts.fetch_add(1, Ordering::Relaxed)));
-    runners.spawn(async move { work.run(4, handler).await.unwrap() });
+    let handler = move |(), _| std::future::ready(Ok(attempts.fetch_add(1, Ordering::Relaxed)));
+    runners.spawn(async move { work.run_with(4, (), handler).await.unwrap() });
 }
 
 /// Adds `count` items, each after the one before is done.

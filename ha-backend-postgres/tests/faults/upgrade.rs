@@ -1,10 +1,8 @@
 //! A store with the routines of format 1 gets the present ones.
 //!
-//! Plain calls of the procedures stand for the processes of that format. `cargo xtask soak upgrade`
-//! runs the real ones.
+//! Plain calls of the procedures stand for the processes of that format.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use ha_backend_postgres::PostgresBackend;
 use ha_conformance::servers::postgres::Postgres;
@@ -12,7 +10,7 @@ use ha_conformance::servers::testbed::{LONG, run};
 use ha_conformance::servers::{Test, need};
 use ha_core::ErrorKind::{Incompatible, Unavailable};
 use ha_core::runtime::TokioRuntime;
-use tokio::task::JoinSet;
+use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
 use crate::failover::{grant, is_noticed};
@@ -20,11 +18,11 @@ use crate::opening::refused;
 use crate::restore::{TAKE_SNAPSHOT, USE_SNAPSHOT, archive, from_outside};
 use crate::server::{client, config, sql};
 use crate::sessions::complete;
-use crate::site::{node, session, start, take, until, write};
+use crate::site::{node, session, start, take, write};
 use crate::transactions::jobs;
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("upgrade", run:
-    running_processes_and_open_transactions_notice_nothing,
+    a_running_process_is_cut_off_and_an_open_transaction_goes_on,
     an_upgraded_store_equals_a_new_one,
     a_role_with_few_rights_keeps_them_and_works_after_the_script,
     an_owner_without_rights_on_the_database_upgrades,
@@ -86,28 +84,19 @@ async fn needs_upgrade(url: &str) -> bool {
     PostgresBackend::new(config(url)).examine(runtime).await.unwrap().needs_upgrade
 }
 
-async fn running_processes_and_open_transactions_notice_nothing() {
-    let (server, is_over) = (install_format_1(start(&[])), Arc::new(AtomicBool::new(false)));
-    let (url, database, mut lockers) =
-        (format!("{}?timeout=20s", server.url()), client(&server.url()).await, JoinSet::new());
-    for id in 1..=3 {
-        let (earlier, is_over) = (Earlier::open(&server.url(), id).await, Arc::clone(&is_over));
-        lockers.spawn(async move {
-            for number in (1..).take_while(|_| !is_over.load(Ordering::SeqCst)) {
-                earlier.take(number).await;
-                earlier.call("renew", "0, 0").await.unwrap();
-            }
-            earlier.take(usize::from(u16::MAX) << 8).await;
-        });
-    }
+async fn a_running_process_is_cut_off_and_an_open_transaction_goes_on() {
+    let server = install_format_1(start(&[]));
+    let (url, database) = (format!("{}?timeout=20s", server.url()), client(&server.url()).await);
+    let earlier = Earlier::open(&server.url(), 1).await;
+    earlier.take(1).await;
     database.batch_execute("begin; select ha.add('faults', 'jobs', 'before', '1')").await.unwrap();
-    until(&server, "count(*) > 30 from ha.receipt").await;
     assert!(needs_upgrade(&url).await);
     let (first, _, _) = tokio::join!(session(&url), session(&url), session(&url));
     assert_eq!(first.renew().await.unwrap().lineage.hold_until(), None);
+    // Its grant stays until its session runs out.
+    let refusal = earlier.call("renew", "0, 0").await.unwrap_err();
+    assert_eq!(refusal.code(), Some(&SqlState::UNDEFINED_FUNCTION));
     assert!(!first.commit(take("1-1")).await.unwrap().is_committed());
-    is_over.store(true, Ordering::SeqCst);
-    lockers.join_all().await;
     database.batch_execute("select ha.add('faults', 'jobs', 'after', '2'); commit; begin").await.unwrap();
     let worker = node(&url, "worker", LONG).await;
     let claims = jobs(&worker).next(2).await.unwrap();
@@ -145,13 +134,11 @@ async fn a_role_with_few_rights_keeps_them_and_works_after_the_script() {
         "create role shop login; grant usage on schema ha to shop; grant execute on function ha.add to shop; \
          create function place_order() returns void begin atomic select ha.add('faults', 'jobs', 'bound', '1'); end",
     );
-    let earlier = Earlier::open(&url, 1).await;
-    earlier.take(1).await;
+    Earlier::open(&url, 1).await.take(1).await;
     refused(&url, Incompatible, "hactl postgres-schema --upgrade").await;
     refused(&format!("{}?migrate=no", server.url()), Incompatible, "migrate=no").await;
     // The superuser runs it.
     sql(&server, &config(&url).upgrade_sql());
-    earlier.take(2).await;
     write(&*session(&url).await, take("c")).await;
     let adding = "select place_order(), ha.add('faults', 'jobs', 'urgent', '1', priority => 1)";
     client(&of_shop).await.batch_execute(adding).await.unwrap();
@@ -175,7 +162,7 @@ async fn an_owner_without_rights_on_the_database_upgrades() {
     );
     sql(&server, "grant connect on database app to keeper");
     session(&format!("postgres://keeper@{}/app", server.address())).await;
-    assert_eq!(sql(&server, "select ha.formats()"), "{1,2,3,4}");
+    assert_eq!(sql(&server, "select ha.formats()"), "{4}");
 }
 
 async fn an_upgrade_that_is_held_up_or_cut_off_is_done_again() {

@@ -105,7 +105,7 @@ fn full_worker() {
             work.add(&item.to_string(), &item).await.unwrap();
         }
         // The first result of a worker adds its entries, so the server fills up during the second.
-        let runner = work.run(1, |attempt| {
+        let runner = work.run_with(1, (), |(), attempt| {
             if *attempt.item() == 1 {
                 server.tell(&["CONFIG", "SET", "maxmemory", "1"]);
             }

@@ -262,7 +262,10 @@ fn commands(server: &Member) -> String {
     for key in keys {
         let rows = |command: &str, arguments: &[&str], width: usize| -> Vec<Vec<Vec<u8>>> {
             let found = server.tell(&[&["EVAL", ASK, "0", command, &key], arguments].concat());
-            found.chunks(width).map(|row| row.iter().map(|digits| hex::decode(digits).unwrap()).collect()).collect()
+            found
+                .chunks(width)
+                .map(|row| row.iter().map(|digits| hex::decode(digits).unwrap()).collect())
+                .collect()
         };
         let (make, mut rows) = match server.tell(&["TYPE", &key])[0].as_str() {
             "hash" => ("HSET", rows("HGETALL", &[], 2)),

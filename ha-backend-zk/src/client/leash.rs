@@ -44,7 +44,8 @@ pub(super) fn refuse_after_fork() -> Result<(), Failure> {
     if !FIRST_USER.is_forked() {
         return Ok(());
     }
-    let reason = "this process was forked from one that has used zookeeper-client, which cannot work in a child";
+    let reason =
+        "this process was forked from one that has used zookeeper-client, which cannot work in a child";
     Err(Failure::new(FailureKind::Incompatible, reason)
         .advise("connect only after the fork, or use the default transport, which has no Kerberos"))
 }
@@ -454,8 +455,10 @@ pub(crate) fn load_tls(files: &TlsFiles, operation: &'static str) -> Result<zk::
         Error::new(ErrorKind::InvalidInput, operation).because(format_args!("{}: {error}", path.display()))
     };
     let read = |path: &Path| {
- File::open(path).and_then(|file| setting::read_text(file, usize::MAX)).map_err(|error| unusable(path, &error))
-};
+        File::open(path)
+            .and_then(|file| setting::read_text(file, usize::MAX))
+            .map_err(|error| unusable(path, &error))
+    };
     let mut options = zk::TlsOptions::new();
     if let Some(ca) = &files.ca {
         options = options.with_pem_ca(&read(ca)?).map_err(|error| unusable(ca, &error))?;

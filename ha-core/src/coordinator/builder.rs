@@ -8,7 +8,6 @@ use crate::error::Error;
 use crate::runtime::{Processes, Runtime};
 use crate::session::format::Guest;
 use crate::session::{EventObserver, Heartbeat, ObservedBy, Options, OverrunPolicy};
-use crate::setting::trimmed;
 use crate::spi::{Backend, Scope, SessionId};
 
 /// Settings of a [`Coordinator`]. Nothing is checked or sent before [`connect`](Self::connect).

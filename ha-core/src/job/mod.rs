@@ -17,12 +17,8 @@ pub(crate) mod report;
 mod run;
 mod schedule;
 
-use std::convert::Infallible;
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
-
-use futures_util::{FutureExt, TryFutureExt};
 
 pub use record::{JobCommand, LastRun};
 pub use run::{Occurrence, Run};
@@ -181,28 +177,7 @@ impl Job {
         F: FnMut(S, Occurrence) -> Fut + Send,
         Fut: Future<Output = Result<(), work_set::Failure>> + Send,
     {
-        let reason = work_set::Failure::into_reason;
-        self.try_run(move |run| handler(state.clone(), run.occurrence()).map_err(reason)).await
-    }
-
-    /// Like [`run_with`](Self::run_with), for a closure that cannot fail.
-    #[deprecated(note="JOBRUN")]
-    pub async fn run<F, Fut>(&self, mut work: F) -> Result<(), Error>
-    where
-        F: FnMut(&Run) -> Fut + Send,
-        Fut: Future<Output = ()> + Send,
-    {
-        self.try_run(|run| work(run).map(Ok::<(), Infallible>)).await
-    }
-
-    /// Like [`run_with`](Self::run_with), for a closure with any error.
-    #[deprecated(note="JOBTRY")]
-    pub async fn try_run<F, Fut, E>(&self, mut work: F) -> Result<(), Error>
-    where
-        F: FnMut(&Run) -> Fut + Send,
-        Fut: Future<Output = Result<(), E>> + Send,
-        E: fmt::Display,
-    {
+        let mut work = move |run: &Run| handler(state.clone(), run.occurrence());
         loop {
             let run = match self.next().await {
                 Ok(run) => run,
@@ -210,7 +185,8 @@ impl Job {
             };
             let job = Visible(self.name());
             let due = run.due();
-            let working = Failure::catch(async { work(&run).await.err().map(Failure::of) });
+            let working =
+                Failure::catch(async { work(&run).await.err().map(|it| Failure::of(it.into_reason())) });
             let Some(failure) = guarded(&run, self.until_deadline(working)).await else {
                 log::warn!(%job, %due, "a run is cut short, and is not repeated");
                 continue;

@@ -120,9 +120,7 @@ impl FileReader {
             Ok(Line::Export(header)) => header,
             Err(error) if error.kind() != ErrorKind::Corrupt => return Err(error),
             _ => {
-                return Err(
-                    lines.damaged("it is empty, is not an export, or is compressed")
-                );
+                return Err(lines.damaged("it is empty, is not an export, or is compressed"));
             }
         };
         if header.version != VERSION {

@@ -329,10 +329,9 @@ impl<'a> Call<'a> {
             let Some(info) = work_set::report::read(reading, &self.name).await? else { return Ok(None) };
             for worker in info.workers {
                 let known = reading.process_of(&worker.session).await?.map(Concerned::of);
-                concerned.push(known.unwrap_or(Concerned {
-                    node: worker.session.clone(),
-                    session: worker.session,
-                }));
+                concerned.push(
+                    known.unwrap_or(Concerned { node: worker.session.clone(), session: worker.session }),
+                );
             }
             return Ok(Some(concerned));
         }

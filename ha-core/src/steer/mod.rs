@@ -204,8 +204,7 @@ impl Steering {
     /// there is room. A caller that wants more permits than that fails with `InvalidInput`. A caller
     /// that had room by the previous number, but has not learned that yet, may still get its grant.
     ///
-    /// Nodes of earlier releases keep their own number. Refused if the name is in use as another kind
-    /// of lock.
+    /// Refused if the name is in use as another kind of lock.
     ///
     /// ```
     /// # use ha_core as ha;

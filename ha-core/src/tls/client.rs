@@ -92,7 +92,8 @@ impl TlsClient {
         };
         let mut config = match (&files.certificate, &files.key) {
             (Some(certificate), Some(key)) => {
-                let read = PrivateKeyDer::from_pem_slice(&reader.read(key)?).map_err(|error| reader.unusable(key, error))?;
+                let read = PrivateKeyDer::from_pem_slice(&reader.read(key)?)
+                    .map_err(|error| reader.unusable(key, error))?;
                 builder.with_client_auth_cert(reader.certificates(certificate)?, read).map_err(|error| {
                     reader.refuse("the certificate and the key do not belong together", error)
                 })?
@@ -290,7 +291,8 @@ impl Reader {
         let mut intermediates = Vec::new();
         if let Some(ca) = &files.ca {
             let authorities = self.certificates(ca)?;
-            let kinds = revocation::are_intermediate(&authorities).map_err(|error| self.unusable(ca, error))?;
+            let kinds =
+                revocation::are_intermediate(&authorities).map_err(|error| self.unusable(ca, error))?;
             for (certificate, is_intermediate) in authorities.into_iter().zip(kinds) {
                 if is_intermediate {
                     intermediates.push(certificate);

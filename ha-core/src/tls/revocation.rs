@@ -76,7 +76,10 @@ impl List {
 /// Whether [`List::parse`] has met a list of version 1, which `rustls` cannot read either. That version
 /// has no version field.
 pub(super) fn is_of_version_1(error: &der::Error) -> bool {
-    matches!(error.kind(), der::ErrorKind::TagUnexpected { expected: Some(Tag::Integer), actual: Tag::Sequence })
+    matches!(
+        error.kind(),
+        der::ErrorKind::TagUnexpected { expected: Some(Tag::Integer), actual: Tag::Sequence }
+    )
 }
 
 /// For each of `authorities`, whether another one has issued it. Such a certificate must not be a

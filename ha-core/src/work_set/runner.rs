@@ -83,18 +83,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
         Fut: Future<Output = Result<R, Failure>> + Send,
         R: Serialize,
     {
-        self.run(concurrency, move |attempt| handler(state.clone(), attempt)).await
-    }
-
-    /// Like [`run_with`](Self::run_with), for a closure that needs no state.
-    #[deprecated(note="WORKRUN")]
-    pub async fn run<F, Fut, R>(&self, concurrency: usize, handler: F) -> Result<(), Error>
-    where
-        F: FnMut(Attempt<T>) -> Fut,
-        Fut: Future<Output = Result<R, Failure>> + Send,
-        R: Serialize,
-    {
-        self.serve(concurrency, Function(handler)).await
+        self.serve(concurrency, Function(move |attempt| handler(state.clone(), attempt))).await
     }
 
     pub(super) async fn serve(&self, concurrency: usize, mut handler: impl Handler<T>) -> Result<(), Error> {

@@ -1,8 +1,6 @@
 """Lists what programs can use of hatk, and finds what a later version has lost of it.
 
-    python tests/released/api.py tests/released/EARLIER/api.txt ... >tests/released/COMMIT/api.txt
-
-It leaves out the lines that the lists of earlier releases have.
+    python tests/released/api.py >tests/released/api.txt
 
 A line has a public name and, behind a colon, what a program can rely on. It shows no annotation,
 because none changes what a program does.
@@ -13,10 +11,8 @@ from __future__ import annotations
 import dataclasses
 import dis
 import inspect
-import sys
 from collections.abc import Iterator
 from importlib import import_module, metadata
-from pathlib import Path
 from types import FunctionType
 from typing import Any
 
@@ -131,7 +127,5 @@ def _parameters(name: str, function: FunctionType, skip: int) -> Iterator[tuple[
 
 
 if __name__ == "__main__":
-    earlier = parse("".join(Path(file).read_text() for file in sys.argv[1:]))
     for key, known in sorted(facts_of_today().items()):
-        if earlier.get(key) != known:
-            print(f"{key}:", *sorted(known))
+        print(f"{key}:", *sorted(known))

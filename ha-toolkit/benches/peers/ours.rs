@@ -155,7 +155,7 @@ async fn timed(work: impl Future<Output = Result<u32, Failure>>) -> Result<Strin
 
 async fn poll(work: &WorkSet<u32>, polls: u32, concurrency: usize) -> Result<u32, Failure> {
     let (count, enough) = (AtomicU32::new(0), Notify::new());
-    let runner = work.run(concurrency, |_| async {
+    let runner = work.run_with(concurrency, (), |(), _| async {
         if count.fetch_add(1, Ordering::Relaxed) + 1 == polls {
             enough.notify_one();
         }
@@ -210,7 +210,7 @@ async fn drain(node: &Coordinator, queue: &str, items: u32, concurrency: usize) 
     let work = node.work_set::<u32>(queue)?;
     let (calls, all_called) = (AtomicU32::new(0), Arc::new(Notify::new()));
     let last_call = Arc::clone(&all_called);
-    let handler = move |_: Attempt<u32>| {
+    let handler = move |(), _: Attempt<u32>| {
         if calls.fetch_add(1, Ordering::Relaxed) + 1 == items {
             last_call.notify_one();
         }
@@ -222,7 +222,7 @@ async fn drain(node: &Coordinator, queue: &str, items: u32, concurrency: usize) 
         work.wait_drained().await
     };
     tokio::select! {
-        ended = work.run(concurrency, handler) => {
+        ended = work.run_with(concurrency, (), handler) => {
             ended?;
             Err(RUNNER_ENDED.into())
         }
@@ -245,7 +245,7 @@ async fn stream(work: &WorkSet<u32>, items: u32, concurrency: usize) -> Result<u
 
 async fn work(worker: &WorkSet<u32>, concurrency: usize) -> Result<String, Failure> {
     let (calls, mut first, mut last) = (AtomicU32::new(0), None, Duration::ZERO);
-    let handler = |_: Attempt<u32>| {
+    let handler = |(), _: Attempt<u32>| {
         calls.fetch_add(1, Ordering::Relaxed);
         last = UNIX_EPOCH.elapsed().unwrap_or_default();
         first.get_or_insert(last);
@@ -258,7 +258,7 @@ async fn work(worker: &WorkSet<u32>, concurrency: usize) -> Result<String, Failu
         }
     };
     tokio::select! {
-        ended = worker.run(concurrency, handler) => ended?,
+        ended = worker.run_with(concurrency, (), handler) => ended?,
         () = idle => {}
     }
     Ok(format!("{} {} {}", calls.into_inner(), first.unwrap_or_default().as_secs_f64(), last.as_secs_f64()))
@@ -266,7 +266,7 @@ async fn work(worker: &WorkSet<u32>, concurrency: usize) -> Result<String, Failu
 
 async fn wake(producer: &WorkSet<u32>, worker: &WorkSet<u32>, items: u32) -> Result<String, Failure> {
     let (starts, mut started) = mpsc::unbounded_channel();
-    let handler = move |_: Attempt<u32>| std::future::ready(Ok(starts.send(Instant::now()).is_ok()));
+    let handler = move |(), _: Attempt<u32>| std::future::ready(Ok(starts.send(Instant::now()).is_ok()));
     let adding = async {
         tokio::time::sleep(IDLE).await;
         let mut seconds = Vec::new();
@@ -280,7 +280,7 @@ async fn wake(producer: &WorkSet<u32>, worker: &WorkSet<u32>, items: u32) -> Res
         Ok(seconds.join(" "))
     };
     tokio::select! {
-        ended = worker.run(24, handler) => Err(ended.map_or_else(Failure::from, |()| RUNNER_ENDED.into())),
+        ended = worker.run_with(24, (), handler) => Err(ended.map_or_else(Failure::from, |()| RUNNER_ENDED.into())),
         seconds = adding => seconds,
     }
 }

@@ -112,7 +112,7 @@ fn what_a_file_says_wrongly_is_refused_and_its_field_named() {
             "`ttl`: invalid type: integer `10`, expected a number with its unit, in quotes, like \"10s\"",
         ),
         (r#"{ "ttl": "10" }"#, "`ttl`: a duration needs a unit; write it like 10s"),
-        (r#"{ "ttl": "1mo" }"#, "`ttl`: a duration has numbers with the units"),
+        (r#"{ "ttl": "1mo" }"#, "`ttl`: a duration has whole numbers with the units"),
         (r#"{ "connect_timeout": "soon" }"#, "`connect_timeout`: "),
         (r#"{ "node": "" }"#, "`node`: a name must not be empty"),
         (r#"{ "node": 7 }"#, "`node`: invalid type"),
@@ -204,7 +204,7 @@ fn a_password_file_is_read_without_its_final_line_break() {
         (folder.path().to_str().unwrap(), "directory"),
         (&file("empty", b"\n"), "it is empty"),
         (&file("bytes", b"trustno1\xff"), "UTF-8"),
-        (&file("long", &vec![b'x'; 1 << 17]), "longer than any password"),
+        (&file("long", &vec![b'x'; 1 << 17]), "more than 65536 bytes"),
     ] {
         let error = read(path).unwrap_err();
         let message = error.to_string();

@@ -52,7 +52,7 @@ async fn delays_and_retries_of_items_follow_the_paused_clock() {
     mails.add_all([Item::new("1", ()).after(HOUR)]).await.unwrap();
     let began = Instant::now();
     tokio::select! {
-        ended = mails.run(1, async |_| Err::<(), _>("down".into())) => panic!("{ended:?}"),
+        ended = mails.run_with(1, (), async |(), _| Err::<(), _>("down".into())) => panic!("{ended:?}"),
         status = mails.wait_for("1") => assert_eq!(status.unwrap(), Some(Status::Dead("down".into()))),
     }
     assert!((HOUR + 600 * SECOND..2 * HOUR).contains(&began.elapsed()), "{:?}", began.elapsed());

@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::{Stream, stream};
+use ha::backend::lock;
 use ha::election::{Election, LeaderObserver};
 use ha::inspect::{TaskInfo, TaskState};
-use ha::backend::lock;
 use ha::{Coordinator, probe};
 use metrics_exporter_prometheus::formatting::sanitize_label_value;
 use serde_json::{Value, json};

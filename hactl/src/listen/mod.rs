@@ -106,9 +106,11 @@ impl Server {
 /// Installs the recorder of the library's metrics. A process has one server, so this runs once.
 fn record_metrics() -> Result<PrometheusHandle> {
     /// The upper bounds of the buckets, in seconds. They cover both requests and terms.
-    const BOUNDS: [f64; 13] = [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0, 60.0, 3_600.0];
+    const BOUNDS: [f64; 13] =
+        [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0, 60.0, 3_600.0];
     const UPKEEP: Duration = Duration::from_secs(5);
-    let installed = PrometheusBuilder::new().set_buckets(&BOUNDS).and_then(PrometheusBuilder::install_recorder);
+    let installed =
+        PrometheusBuilder::new().set_buckets(&BOUNDS).and_then(PrometheusBuilder::install_recorder);
     let metrics = installed.map_err(Failure::own("record metrics"))?;
     ha::metrics::describe();
     // Without a scraper, the samples of the histograms would pile up.

@@ -1,6 +1,6 @@
 //! The problems that `hactl status` shows, and the verdict of `--check`.
 
-use ha::inspect::{Timestamp, Problem, Problems, Report, Severity};
+use ha::inspect::{Problem, Problems, Report, Severity, Timestamp};
 use serde_json::json;
 
 use super::Operator;

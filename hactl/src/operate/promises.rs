@@ -4,10 +4,10 @@
 
 use std::sync::Arc;
 
+use ha::StoreUrl;
+use ha::config::Scheme;
 use ha::runtime::Runtime;
 use ha::spi::Capabilities;
-use ha::config::Scheme;
-use ha::{StoreUrl};
 use serde::Serialize;
 
 /// One promise, as `doctor` prints it.

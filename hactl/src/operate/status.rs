@@ -6,8 +6,10 @@ use std::ffi::OsStr;
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, TypedValueParser};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use ha::inspect::{Timestamp, AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LockInfo, LockKind, NodeInfo,
-    PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, WorkSetInfo};
+use ha::inspect::{
+    AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LockInfo, LockKind, NodeInfo,
+    PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, Timestamp, WorkSetInfo,
+};
 use ha::job::LastRun;
 use ha::steer::{Action, Command};
 use serde::Serialize;

@@ -209,8 +209,7 @@ fn doomed(election: &ElectionInfo, to: Option<&str>) -> Option<String> {
     ))
 }
 
-/// Checks whether a higher priority undoes a completed transfer. A node of an earlier release does
-/// not advertise whether it has `--no-preempt`.
+/// Checks whether a higher priority undoes a completed transfer. Its node may have joined since `before`.
 async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to: Option<&str>) -> Answer {
     let Some((old, successor)) = before.leader.as_ref().zip(successor(before, to)) else {
         return Answer::Done;

@@ -4,9 +4,9 @@ use std::fmt::{self, Display};
 use std::str::FromStr;
 
 use clap::ValueEnum;
-use ha::partition::Partition;
+use ha::Grant;
 use ha::events::Standing;
-use ha::{Grant};
+use ha::partition::Partition;
 use serde_json::json;
 use tokio::sync::{Mutex, watch};
 

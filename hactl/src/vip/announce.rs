@@ -55,7 +55,10 @@ fn arp(operation: ArpOperation, mac: Mac, ip: Ipv4Addr) -> io::Result<Vec<u8>> {
         target_ipv4: ip.octets(),
     };
     let mut frame = Vec::new();
-    PacketBuilder::ethernet2(mac, BROADCAST).arp(packet.into()).write(&mut frame).map_err(io::Error::other)?;
+    PacketBuilder::ethernet2(mac, BROADCAST)
+        .arp(packet.into())
+        .write(&mut frame)
+        .map_err(io::Error::other)?;
     Ok(frame)
 }
 

@@ -337,7 +337,7 @@ fn an_address_that_was_removed_by_hand_is_put_back(site: &Site) {
 }
 
 fn an_address_that_2ca5d23_recorded_is_waited_for(site: &Site) {
-    crate::released::load_dump(site);
+    crate::released::load(site, "store.db", "2ca5d23");
     let network = Network::new(site);
     let (host, began) = (&network.hosts[0], now());
     let line =

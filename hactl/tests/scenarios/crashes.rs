@@ -196,21 +196,6 @@ fn doctor_says_whether_it_works_and_no_command_inherits_it(site: &Site) {
     assert!(crashed(site).is_empty());
 }
 
-/// `a` runs a release without crash detection. `w` and the operator run the current build.
-pub(crate) fn a_release_without_crash_detection_keeps_its_ttl(site: &Site) {
-    let (_watcher, mut new) = (watcher(site, "watcher", ""), candidate(site, "b", ""));
-    site.wait_for_start(0);
-    let mut old = candidate(site, "a", "");
-    site.wait_until_standing("a");
-    new.0.kill();
-    assert_eq!(site.wait_for_start(1).predecessor, "vanished b/e");
-    assert_eq!(site.start("a", "hactl status").code(site), 0);
-    old.0.kill();
-    sleep(QUIET);
-    assert!(site.ok("hactl status elections").contains(" leads "));
-    assert_eq!(crashed(site), ["b/e"]);
-}
-
 /// `a` runs one release. `b` and the operator run the other.
 pub(crate) fn each_release_reports_a_crash_of_the_other(site: &Site) {
     let [a, mut b] = ["a", "b"].map(|node| watcher(site, node, ""));

@@ -1,8 +1,5 @@
 //! Items with keys, and workers that prefetch or keep items.
 
-use std::thread::sleep;
-use std::time::Duration;
-
 use rustix::process::Signal;
 use serde_json::json;
 
@@ -137,34 +134,4 @@ pub(crate) fn each_release_continues_the_queue_of_the_other(site: &Site) {
     site.ok("hactl work-set redrive w 25");
     site.ok("hactl work-set wait w");
     assert_eq!(site.lines("journal"), Vec::from_iter((0..40).map(|id| id.to_string())));
-}
-
-/// `a` runs a release without keys. `b` and the operator run the current build.
-pub(crate) fn a_release_without_keys_neither_breaks_the_order_nor_loses_an_item(site: &Site) {
-    let of_release = |line: &str| site.start("a", &format!("hactl work-set {line}")).code(site);
-    site.write("work", "echo $1 $HA_ITEM $(cat) >>journal; [ $HA_ITEM != dead ]");
-    site.ok("hactl work-set configure w --keys block");
-    site.write("lines", "{\"id\":\"dead\"}\n{\"id\":\"next\",\"payload\":1}\n");
-    site.ok("sh -c 'hactl work-set add w --key k <lines'");
-    let mut old = site.start("a", "hactl work-set run w --max-failures 1 -- sh work a");
-    site.wait("the release has joined", || site.ok("hactl status nodes").contains("a/"));
-    sleep(Duration::from_secs(2));
-    assert_eq!(site.read("journal"), "", "unsafe: the release has claimed an item with a key");
-    old.signal(Signal::TERM);
-    old.code(site);
-
-    let _new = site.start("b", "hactl work-set run w --max-failures 1 -- sh work b");
-    wait_for_problem(site, "blocked-keys", "dead");
-    assert_ne!(of_release("redrive w dead"), 0);
-    assert_eq!(of_release("add w stray 2"), 0);
-    site.wait_for_text("journal", "b stray 2");
-    // The oldest release does not support `--replace`.
-    if of_release("add w next 3 --replace") == 0 {
-        site.wait("a dead letter", || {
-            site.json("work-set dead-letters w --reason *upgrade*")["matching"] == 1
-        });
-    }
-    site.ok("hactl work-set remove w dead");
-    site.ok("hactl work-set wait w next");
-    assert_eq!(site.lines("journal"), ["b dead null", "b stray 2", "b next 1"]);
 }

@@ -27,7 +27,6 @@ mod metrics;
 mod moving;
 mod mysql;
 mod names;
-mod old_worker;
 mod operator;
 mod parent;
 mod partitions;
@@ -62,21 +61,14 @@ use site::{Site, Store};
 const THREADS: usize = 8;
 
 /// The short selection. It needs no server and no root.
-const SHORT: [&str; 14] = [
+const SHORT: [&str; 7] = [
     "failover::a_late_write_changes_nothing::file",
     "input::bad_input_names_its_remedy_and_touches_no_store::file",
     "operator::a_job_goes_on_after_a_kill_in_mid_run::file",
     "operator::an_item_can_be_buried_timed_out_paused_and_shown::file",
     "operator::serve_has_one_session_and_reads_its_file_again::file",
-    "released::each_command_of_2ca5d23_answers_as_it_did::file",
-    "released::each_command_of_43b8afe9_answers_as_it_did::file",
-    "released::each_command_of_7421d15f_answers_as_it_did::file",
-    "released::each_command_of_9db3a6d2_answers_as_it_did::file",
-    "released::each_command_of_a4be32a_answers_as_it_did::file",
-    "released::each_route_of_43b8afe9_answers_as_it_did::file",
-    "released::each_route_of_7421d15f_answers_as_it_did::file",
-    "released::each_route_of_9db3a6d2_answers_as_it_did::file",
-    "released::each_route_of_a4be32a_answers_as_it_did::file",
+    "released::each_command_answers_as_it_did::file",
+    "released::each_route_answers_as_it_did::file",
 ];
 
 /// The scenarios that start or administer etcd themselves.

@@ -104,7 +104,8 @@ fn an_export_is_imported_only_whole_and_with_growing_tokens(site: &Site) {
     site.write("edited", &export.replace("colour", "color"));
     // So PowerShell saves the output of a command.
     let windows = format!("\u{feff}{}", export.replace('\n', "\r\n"));
-    std::fs::write(site.path("windows"), Vec::from_iter(windows.encode_utf16().flat_map(u16::to_le_bytes))).unwrap();
+    std::fs::write(site.path("windows"), Vec::from_iter(windows.encode_utf16().flat_map(u16::to_le_bytes)))
+        .unwrap();
     for damaged in ["cut", "edited"] {
         site.fails(&format!("hactl --url {heir} import {damaged}"), 7, "export");
     }

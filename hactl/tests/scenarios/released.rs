@@ -1,8 +1,8 @@
-//! The interface that scripts for a release rely on: JSON, exit codes and environment variables.
+//! The interface that scripts for the last release rely on: JSON, exit codes and environment variables.
 //!
 //! `commands.txt` lists commands, each after `$ `, with the standard output of the release. `? N`
-//! gives a nonzero exit code. The commands run in order on the dump of that release. JSON may gain
-//! fields. In JSON, `"<text>"` and `"<number>"` match values that differ between runs, and
+//! gives a nonzero exit code. `@ COMMIT` begins a section, whose commands run in order on that dump.
+//! JSON may gain fields. In JSON, `"<text>"` and `"<number>"` match values that differ between runs, and
 //! `"<more>"` ends a list that may grow. A line that ends with `…` matches as a prefix.
 
 use ha::runtime::{LocalProcesses, Processes};
@@ -12,117 +12,65 @@ use serde_json::{Value, json};
 use crate::site::{Site, text};
 
 crate::scenarios! {
-    each_command_of_2ca5d23_answers_as_it_did on FILE,
-    each_command_of_a4be32a_answers_as_it_did on FILE,
-    each_command_of_7421d15f_answers_as_it_did on FILE,
-    each_command_of_43b8afe9_answers_as_it_did on FILE,
-    each_command_of_9db3a6d2_answers_as_it_did on FILE,
+    each_command_answers_as_it_did on FILE,
     json_may_gain_fields_and_may_lose_or_change_none on FILE,
+    a_process_before_the_last_release_is_a_critical_problem on FILE,
 }
 
-/// The fixtures that pin the behaviour of one release.
-pub(crate) struct Pin {
-    dump: &'static str,
-    commands: &'static str,
-    /// The files that its commands read, by name.
-    files: &'static [(&'static str, &'static str)],
+/// The files that the commands read, by name.
+const FILES: [(&str, &str); 5] = [
+    ("all.toml", include_str!("../released/hactl.toml")),
+    ("all.j2", include_str!("../released/all.j2")),
+    ("filters.j2", include_str!("../released/filters.j2")),
+    ("packs.state", include_str!("../released/packs.state")),
+    ("platform.export", include_str!("../../../tests/released/9db3a6d2/platform.export")),
+];
+
+pub(crate) fn each_command_answers_as_it_did(site: &Site) {
+    on_each_dump(site, include_str!("../released/commands.txt"), |site, commands| {
+        FILES.iter().for_each(|(name, text)| site.write(name, text));
+        load(site, "sources.db", "9db3a6d2/sources");
+        load(site, "targets.db", "9db3a6d2/targets");
+        let exchanges: Vec<&str> = commands.split("\n$ ").skip(1).collect();
+        assert!(exchanges.len() > 10, "commands are missing");
+        exchanges.into_iter().for_each(|exchange| check_command(site, pinned_lines(exchange)));
+    });
 }
 
-const OF_2CA5D23: Pin = Pin {
-    dump: include_str!("../../../tests/released/2ca5d23/local.sql"),
-    commands: include_str!("../released/2ca5d23/commands.txt"),
-    files: &[
-        ("all.toml", include_str!("../released/2ca5d23/hactl.toml")),
-        ("all.j2", include_str!("../released/2ca5d23/all.j2")),
-    ],
-};
-
-pub(crate) const OF_A4BE32A: Pin = Pin {
-    dump: include_str!("../../../tests/released/a4be32a/local.sql"),
-    commands: include_str!("../released/a4be32a/commands.txt"),
-    files: &[
-        ("all.toml", include_str!("../released/a4be32a/hactl.toml")),
-        ("all.j2", include_str!("../released/a4be32a/all.j2")),
-        ("packs.state", include_str!("../released/a4be32a/packs.state")),
-    ],
-};
-
-pub(crate) const OF_7421D15F: Pin = Pin {
-    dump: include_str!("../../../tests/released/7421d15f/local.sql"),
-    commands: include_str!("../released/7421d15f/commands.txt"),
-    files: &[("all.toml", include_str!("../released/7421d15f/hactl.toml"))],
-};
-
-pub(crate) const OF_43B8AFE9: Pin = Pin {
-    dump: include_str!("../../../tests/released/43b8afe9/local.sql"),
-    commands: include_str!("../released/43b8afe9/commands.txt"),
-    files: &[("all.toml", include_str!("../released/43b8afe9/hactl.toml"))],
-};
-
-pub(crate) const OF_9DB3A6D2: Pin = Pin {
-    dump: include_str!("../../../tests/released/9db3a6d2/local.sql"),
-    commands: include_str!("../released/9db3a6d2/commands.txt"),
-    files: &[
-        ("all.toml", include_str!("../released/9db3a6d2/hactl.toml")),
-        ("platform.export", include_str!("../../../tests/released/9db3a6d2/platform.export")),
-    ],
-};
-
-/// Loads the store file of `site` with a dump taken while processes of 2ca5d23 were running.
-pub(crate) fn load_dump(site: &Site) {
-    OF_2CA5D23.load(site);
+/// Checks the sections of `pin` at the same time, each on a new site like `site` that has its dump.
+pub(crate) fn on_each_dump(site: &Site, pin: &str, check: impl Fn(&Site, &str) + Sync) {
+    let sections = Vec::from_iter(pin.split("\n@ ").skip(1).map(|it| it.split_once('\n').unwrap()));
+    assert!(sections.len() > 3, "sections are missing");
+    let check_section = |(dump, section): (&str, &str)| {
+        let site = site.another();
+        load(&site, "store.db", dump);
+        check(&site, section);
+    };
+    std::thread::scope(|scope| {
+        let threads = Vec::from_iter(sections.into_iter().map(|it| scope.spawn(move || check_section(it))));
+        for thread in threads {
+            thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        }
+    });
 }
 
-pub(crate) fn each_command_of_2ca5d23_answers_as_it_did(site: &Site) {
-    OF_2CA5D23.check_commands(site);
-}
-
-pub(crate) fn each_command_of_a4be32a_answers_as_it_did(site: &Site) {
-    OF_A4BE32A.check_commands(site);
-}
-
-pub(crate) fn each_command_of_7421d15f_answers_as_it_did(site: &Site) {
-    OF_7421D15F.check_commands(site);
-}
-
-pub(crate) fn each_command_of_43b8afe9_answers_as_it_did(site: &Site) {
-    OF_43B8AFE9.check_commands(site);
-}
-
-pub(crate) fn each_command_of_9db3a6d2_answers_as_it_did(site: &Site) {
-    load_file(site, "sources.db", include_str!("../../../tests/released/9db3a6d2/sources/local.sql"));
-    load_file(site, "targets.db", include_str!("../../../tests/released/9db3a6d2/targets/local.sql"));
-    OF_9DB3A6D2.check_commands(site);
-}
-
-fn load_file(site: &Site, name: &str, dump: &str) {
+/// Loads the file `name` with the dump in this folder of `tests/released`. Its processes count as running.
+pub(crate) fn load(site: &Site, name: &str, dump: &str) {
+    let path = format!("{}/../tests/released/{dump}/local.sql", env!("CARGO_MANIFEST_DIR"));
+    let dump = std::fs::read_to_string(path).unwrap();
     let dump = dump.replace(BOOT, &LocalProcesses::new().process().boot.unwrap());
     rusqlite::Connection::open(site.path(name)).unwrap().execute_batch(&dump).unwrap();
 }
 
-impl Pin {
-    pub(crate) fn load(&self, site: &Site) {
-        load_file(site, "store.db", self.dump);
-    }
-
-    fn check_commands(&self, site: &Site) {
-        self.load(site);
-        self.files.iter().for_each(|(name, text)| site.write(name, text));
-        let exchanges: Vec<&str> = self.commands.split("\n$ ").skip(1).collect();
-        assert!(exchanges.len() > 10, "commands are missing");
-        for mut lines in exchanges.into_iter().map(pinned_lines) {
-            let command = lines.remove(0);
-            let code =
-                lines.pop_if(|line| line.starts_with("? ")).map_or(0, |line| line[2..].parse().unwrap());
-            let output =
-                site.run(&format!("HA_NAMESPACE={NAMESPACE} sh -c {}", shlex::try_quote(command).unwrap()));
-            let (printed, said) = (text(&output.stdout), text(&output.stderr));
-            assert_eq!(output.status.code(), Some(code), "{command}\n{printed}{said}");
-            assert_eq!(printed.lines().count(), lines.len(), "{command}\n{printed}{said}");
-            for (released, today) in lines.iter().zip(printed.lines()) {
-                assert!(keeps_line(released, today), "{command}\nreleased: {released}\ntoday:    {today}");
-            }
-        }
+fn check_command(site: &Site, mut lines: Vec<&str>) {
+    let command = lines.remove(0);
+    let code = lines.pop_if(|line| line.starts_with("? ")).map_or(0, |line| line[2..].parse().unwrap());
+    let output = site.run(&format!("HA_NAMESPACE={NAMESPACE} sh -c {}", shlex::try_quote(command).unwrap()));
+    let (printed, said) = (text(&output.stdout), text(&output.stderr));
+    assert_eq!(output.status.code(), Some(code), "{command}\n{printed}{said}");
+    assert_eq!(printed.lines().count(), lines.len(), "{command}\n{printed}{said}");
+    for (released, today) in lines.iter().zip(printed.lines()) {
+        assert!(keeps_line(released, today), "{command}\nreleased: {released}\ntoday:    {today}");
     }
 }
 
@@ -170,4 +118,14 @@ fn json_may_gain_fields_and_may_lose_or_change_none(_: &Site) {
         assert!(!keeps(&released, &changed), "{changed}");
     }
     assert!(!keeps(&released, &json!({ "a": [1], "b": 7, "d": [2] })), "a field that was null is gone");
+}
+
+fn a_process_before_the_last_release_is_a_critical_problem(site: &Site) {
+    for (dump, expected) in [("a4be32a", Some("critical")), ("22cda738", None)] {
+        let site = site.another();
+        load(&site, "store.db", dump);
+        let status = site.json(&format!("--namespace {NAMESPACE} status"));
+        let problem = status["problems"].as_array().unwrap().iter().find(|it| it["cause"] == "not-reporting");
+        assert_eq!(problem.and_then(|it| it["severity"].as_str()), expected, "{status}");
+    }
 }

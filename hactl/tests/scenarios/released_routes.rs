@@ -1,7 +1,7 @@
-//! The HTTP interface that clients of a release rely on: the console routes and `--listen`.
+//! The HTTP interface that clients of the last release rely on: the console routes and `--listen`.
 //!
 //! `routes.txt` lists servers, each after `$ ` and followed by its requests. They run in order on
-//! the dump of that release.
+//! the dump of their section, as in `commands.txt`.
 //!
 //! | line | meaning |
 //! |---|---|
@@ -14,40 +14,24 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use crate::released::{OF_9DB3A6D2, OF_43B8AFE9, OF_7421D15F, OF_A4BE32A, Pin, keeps_line, pinned_lines};
+use crate::released::{keeps_line, on_each_dump, pinned_lines};
 use crate::site::Site;
 
 crate::scenarios! {
-    each_route_of_a4be32a_answers_as_it_did on FILE,
-    each_route_of_7421d15f_answers_as_it_did on FILE,
-    each_route_of_43b8afe9_answers_as_it_did on FILE,
-    each_route_of_9db3a6d2_answers_as_it_did on FILE,
+    each_route_answers_as_it_did on FILE,
 }
 
 /// An event stream never ends. Every pinned line appears within this many lines.
 const LINES_MAX: usize = 2_000;
 const SILENCE_MAX: Duration = Duration::from_secs(90);
 
-pub(crate) fn each_route_of_a4be32a_answers_as_it_did(site: &Site) {
-    check_routes(site, &OF_A4BE32A, include_str!("../released/a4be32a/routes.txt"), 42);
+pub(crate) fn each_route_answers_as_it_did(site: &Site) {
+    on_each_dump(site, include_str!("../released/routes.txt"), check_routes);
 }
 
-pub(crate) fn each_route_of_7421d15f_answers_as_it_did(site: &Site) {
-    check_routes(site, &OF_7421D15F, include_str!("../released/7421d15f/routes.txt"), 12);
-}
-
-pub(crate) fn each_route_of_43b8afe9_answers_as_it_did(site: &Site) {
-    check_routes(site, &OF_43B8AFE9, include_str!("../released/43b8afe9/routes.txt"), 12);
-}
-
-pub(crate) fn each_route_of_9db3a6d2_answers_as_it_did(site: &Site) {
-    check_routes(site, &OF_9DB3A6D2, include_str!("../released/9db3a6d2/routes.txt"), 5);
-}
-
-fn check_routes(site: &Site, pin: &Pin, routes: &str, requests: usize) {
-    pin.load(site);
+fn check_routes(site: &Site, routes: &str) {
     site.write("token", "0123456789abcdef");
-    assert_eq!(routes.matches("\n> ").count(), requests, "the pin has changed");
+    assert!(routes.matches("\n> ").count() > 2, "requests are missing");
     for (number, server) in routes.split("\n$ ").skip(1).enumerate() {
         // The name is in the even half, like the operator's.
         let (node, mut exchanges) = (format!("server{number}0"), server.split("\n> "));

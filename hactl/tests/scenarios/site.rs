@@ -30,14 +30,12 @@ pub(crate) const FILE: &[Store] = &[Store::File];
 pub(crate) const ETCD: &[Store] = &[Store::Etcd];
 pub(crate) const REDIS: &[Store] = &[Store::Redis];
 pub(crate) const MYSQL: &[Store] = &[Store::Mysql];
+pub(crate) const ZOOKEEPER: &[Store] = &[Store::ZooKeeper];
 pub(crate) const SERVERS: &[Store] =
     &[Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres, Store::Mysql];
 pub(crate) const BOTH: &[Store] = &[Store::File, Store::Etcd];
 pub(crate) const BOTH_AND_POSTGRES: &[Store] = &[Store::File, Store::Etcd, Store::Postgres];
 pub(crate) const ALL: &[Store] = &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis];
-pub(crate) const ALL_AND_POSTGRES: &[Store] =
-    &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres];
-/// No release has MySQL, so the scenarios of upgrades leave it out.
 pub(crate) const EACH_STORE: &[Store] =
     &[Store::File, Store::Etcd, Store::ZooKeeper, Store::Redis, Store::Postgres, Store::Mysql];
 
@@ -160,6 +158,11 @@ impl Site {
         site.write("service", SERVICE);
         site.write("hactl.toml", "");
         site
+    }
+
+    /// A new site with the same kind of store and the same programs.
+    pub(crate) fn another(&self) -> Self {
+        Self { release: self.release.clone(), ..Self::new(self.store) }
     }
 
     /// Makes one `half` of the nodes run `program` instead of the current `hactl`.

@@ -1,14 +1,12 @@
 //! Nodes of two releases take turns, so that each continues from the state that the other stored.
 //!
-//! Node `a` runs one release and node `b` the other. `upgrade.rs` creates the trials, for the
-//! releases that support limits.
+//! Node `a` runs one release and node `b` the other. `upgrade.rs` creates the trials.
 
 use std::thread::sleep;
 use std::time::Duration;
 
 use rustix::process::Signal;
 
-use crate::problems::wait_for_problem;
 use crate::site::{Running, Site};
 
 /// How long to watch for a worker exceeding a limit.
@@ -31,35 +29,23 @@ pub(crate) fn a_leader_stays_while_the_other_release_arrives(site: &Site) {
     assert_eq!(site.wait_for_start(2).node, "a");
 }
 
-/// `a` runs the release. `b` and the operator run the current build.
-pub(crate) fn a_released_node_is_named_and_harms_no_history(site: &Site) {
-    both_write_histories(site, || wait_for_problem(site, "not-reporting", "a/e"));
-}
-
-/// The same for a release that reports its tasks.
-pub(crate) fn a_released_node_reports_and_harms_no_history(site: &Site) {
-    both_write_histories(site, || {
-        site.wait("the report of a", || {
-            site.json("status node a")["nodes"][0]["processes"][0]["tasks"][0]["state"] == "running"
-        });
-    });
-}
-
-/// Calls `while_a_leads` once `b` is a candidate.
-fn both_write_histories(site: &Site, while_a_leads: impl FnOnce()) {
+pub(crate) fn both_releases_report_and_write_histories(site: &Site) {
     site.ok("hactl run --lead e -- true");
     let mut a = site.candidate("a", "");
     site.wait_for_start(0);
     let _b = site.candidate("b", "");
     site.wait_until_standing("b");
-    while_a_leads();
+    site.wait("the report of a", || {
+        site.json("status node a")["nodes"][0]["processes"][0]["tasks"][0]["state"] == "running"
+    });
+    assert!(!site.json("status").to_string().contains("not-reporting"));
     a.signal(Signal::TERM);
     site.wait_for_start(1);
     let terms = site.json("status elections e")["elections"][0]["terms"].clone();
     let nodes = terms.as_array().unwrap().iter().map(|term| &term["node"].as_str().unwrap()[..1]);
     assert_eq!(Vec::from_iter(nodes), ["b", "a", "o"]);
 
-    // The release takes over an item that has a history, and dead-letters it.
+    // `a` takes over an item that has a history, and dead-letters it.
     site.ok("hactl work-set add w item");
     let line = "hactl work-set run w --max-failures 2 --backoff 3s -- sh -c 'echo $0 >&2; exit 75'";
     let mut worker = site.start("b", &format!("{line} first"));
@@ -72,8 +58,7 @@ fn both_write_histories(site: &Site, while_a_leads: impl FnOnce()) {
     assert_eq!(site.json("work-set redrive w --reason '* (exit code 75)'")["redriven"], 1);
 }
 
-/// `a` runs the release, which keeps its own number. `b` and the operator run the current build.
-pub(crate) fn a_released_node_keeps_its_permits_beside_a_number_that_was_set(site: &Site) {
+pub(crate) fn both_releases_obey_a_number_of_permits_that_was_set(site: &Site) {
     let hold = |node: &str| {
         site.start(node, &format!("hactl run --permit runs=1 -- sh -c 'echo {node} >>ran; exec sleep 600'"))
     };
@@ -84,6 +69,23 @@ pub(crate) fn a_released_node_keeps_its_permits_beside_a_number_that_was_set(sit
     site.wait_for_text("ran", "b");
     let try_on = |node: &str| site.start(node, "hactl run --permit runs=1 --try -- true").code(site);
     assert!(["a", "b"].into_iter().all(|node| try_on(node) != 0), "unsafe: a third holder");
+}
+
+pub(crate) fn each_release_succeeds_the_other_on_two_stores(site: &Site) {
+    let second = format!("--second-url local://{}", site.path("second.db").display());
+    let mut a = site.candidate("a", &second);
+    let first = site.wait_for_start(0);
+    let mut b = site.candidate("b", &second);
+    site.wait_until_standing("b");
+    a.signal(Signal::TERM);
+    let second_term = site.wait_for_start(1);
+    a.code(site);
+    let _a = site.candidate("a", &second);
+    site.wait_until_standing("a");
+    b.signal(Signal::KILL);
+    let third = site.wait_for_start(2);
+    assert_eq!([&*second_term.node, &*third.node], ["b", "a"]);
+    assert!(first.token < second_term.token && second_term.token < third.token);
 }
 
 pub(crate) fn each_release_counts_the_uses_of_the_other(site: &Site) {

@@ -261,15 +261,3 @@ fn a_second_url_that_cannot_work_is_refused(site: &Site) {
     site.fails(&run("memory:"), 125, "no other process sees");
     site.fails(&run(&second_file(site)).replace("--lead", "--lock"), 125, "only an election");
 }
-
-/// `a` runs a release that knows no second store.
-pub(crate) fn a_released_node_is_kept_out_of_a_pair(site: &Site) {
-    let mut new = site.candidate("b", &format!("--second-url {}", second_file(site)));
-    site.wait_for_start(0);
-    let _old = site.candidate("a", "");
-    site.wait("that status names it", || text(&site.run("hactl status").stdout).contains("keeps out a/e"));
-    new.signal(Signal::TERM);
-    new.code(site);
-    sleep(site.ttl());
-    assert_eq!(site.starts().len(), 1, "unsafe: it has led");
-}

@@ -76,8 +76,4 @@ impl Clock {
     pub(super) async fn sleep(&self, duration: Duration) {
         self.runtime.sleep_until(self.runtime.now() + duration).await;
     }
-
-    pub(super) async fn sleep_until(&self, moment: Moment) {
-        self.runtime.sleep_until(self.start + moment.since_start()).await;
-    }
 }

@@ -2,16 +2,14 @@
 //! of the toolkit, so a service needs none of this code. Its program is `platform` of `ha-examples`.
 //!
 //! [`run`] prepares a `site`: the `store`, the `clock`, and the `world` that the sensors watch. The
-//! `scenario` then starts a cluster, and kills, freezes and cuts off its leader. That cluster is
-//! normally `boxes`, three hosts that run the real daemons. With `--beside` it is `beside`, whose
-//! processes mix with those of another release.
+//! `scenario` then starts the `boxes`, three hosts that run the real daemons, and kills, freezes and
+//! cuts off their leader. With `--beside`, every second daemon is one of another release.
 //!
 //! Each event goes to the `timeline`, and each write to the output files that `records` defines.
 //! Afterwards [`verify()`] checks the run from those files alone. Its time bounds allow for
 //! `stalls` of the whole machine, but its other checks do not. `narrator` prints the events, and
 //! `report` prints the verdict. With `--console`, `console` shows the run in a browser.
 
-mod beside;
 mod boxes;
 mod clock;
 #[cfg_attr(not(feature = "console"), path = "no_console.rs")]
@@ -44,12 +42,11 @@ use inputs::Inputs;
 use narrator::Narrator;
 use process::Programs;
 use records::RunRecord;
-use site::{BOXES, CONSOLE, INTAKE, NODES, Site, TRACKERS};
+use site::{BOXES, CONSOLE, INTAKE, Site};
 use store::Store;
 use timeline::{Timeline, View};
 use world::World;
 
-pub use beside::{live, track};
 pub use boxes::act;
 pub use failure::Failure;
 pub use options::{Command, HELP, Options, Sabotage, parse};
@@ -109,7 +106,7 @@ async fn play(
     runtime.spawn("world", Box::pin(Arc::clone(&world).turn()));
     runtime.spawn("narrator", Box::pin(narrate(clock.clone(), timeline.clone())));
     let run = format!("{:016x}", runtime.random());
-    let nodes: Vec<&str> = NODES.into_iter().chain(BOXES).chain(TRACKERS).chain([CONSOLE, INTAKE]).collect();
+    let nodes: Vec<&str> = BOXES.into_iter().chain([CONSOLE, INTAKE]).collect();
     let store = Store::open(options.url.as_deref(), &nodes, &run).await?;
     record_run(options, &inputs, &store, folder)?;
     let site = Site {
@@ -130,11 +127,7 @@ async fn play(
     if let Some(console) = console {
         console.show(&site).await?;
     }
-    if options.beside.is_some() {
-        scenario::run(beside::Mixed::new(&site)?, site).await?;
-    } else {
-        scenario::run(boxes::Boxes::new(&site, options.url.as_deref()).await?, site).await?;
-    }
+    scenario::run(boxes::Boxes::new(&site, options.url.as_deref()).await?, site).await?;
     world.check()?;
     timeline.check()?;
     Ok(timeline)
@@ -150,14 +143,12 @@ async fn narrate(clock: Clock, timeline: Timeline) {
 
 fn record_run(options: &Options, inputs: &Inputs, store: &Store, folder: &Path) -> Result<(), Failure> {
     let millis = |duration: std::time::Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
-    let names = if options.beside.is_some() { &NODES[..] } else { &BOXES };
     let record = RunRecord {
         ttl_ms: millis(options.ttl),
         patience_ms: millis(options.patience),
         sees_deaths: store.sees_deaths(),
         can_be_cut_off: store.can_be_cut_off(),
-        nodes: names.iter().copied().map(str::to_owned).collect(),
-        daemons: options.beside.is_none(),
+        nodes: BOXES.map(str::to_owned).into(),
         inputs: inputs.clone(),
     };
     let mut file = records::OutputFile::create(folder, records::RUN)?;

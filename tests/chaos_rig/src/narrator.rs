@@ -115,10 +115,6 @@ impl Narrator {
                 let timers = (thing == TIMERS).then(|| format!("no longer leads timers: {reason}"));
                 (node, timers?, Paint::Plain)
             }
-            Event::CatchesUp { node, ticks, oldest_late_ms, predecessor } => {
-                let late = format!("{ticks}, the oldest {oldest_late_ms} ms late");
-                (node, format!("emits the ticks that {predecessor} missed: {late}"), Paint::Good)
-            }
             Event::Suspect { node, remaining_ms } => {
                 (node, format!("cannot renew its session; valid for another {remaining_ms} ms"), Paint::Plain)
             }
@@ -134,21 +130,6 @@ impl Narrator {
             Event::Here { node } => (node, "is seen by the operator".into(), Paint::Dim),
             Event::Gone { node } => (node, "is no longer seen by the operator".into(), Paint::Dim),
             Event::Stopped { node } => (node, "is down".into(), Paint::Plain),
-            Event::TrackersStart { trackers, files } => (
-                "",
-                format!("{trackers} trackers begin at the same instant, with {files} files"),
-                Paint::Bold,
-            ),
-            Event::Rescued { from, files, after_ms } => {
-                let text =
-                    format!("{files} files are begun by others, the last {after_ms} ms after the kill");
-                (from, text, Paint::Good)
-            }
-            Event::Hashed { files } => {
-                let of = files.iter().map(|(tracker, count)| format!("{count} by {tracker}"));
-                let all = files.values().sum::<u64>();
-                ("", format!("{all} files are hashed: {}", of.collect::<Vec<_>>().join(", ")), Paint::Good)
-            }
             Event::Trouble { node, message } => {
                 (node.as_deref().unwrap_or(""), format!("trouble: {message}"), Paint::Bad)
             }

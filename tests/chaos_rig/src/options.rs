@@ -10,11 +10,6 @@ use super::boxes::{DAEMON, SENSOR};
 use super::failure::Failure;
 use ha_daemons::service::child::GUARD;
 
-/// The argument that makes this program run as a node of `--beside`.
-pub(super) const NODE: &str = "--node";
-/// The argument that makes this program run as a tracker of `--beside`.
-pub(super) const TRACKER: &str = "--tracker";
-
 /// The scenario pauses for a ttl after each fault. This ttl is long enough for a person to follow.
 const TTL_TO_WATCH: Duration = Duration::from_secs(5);
 
@@ -44,8 +39,7 @@ Usage: platform [OPTIONS]
                     0 to 60, default 0
   --data FOLDER     where timers.json and sensors.json are; default: the shipped ones
   --output FOLDER   where to write the output files; default: a new folder for temporary files
-  --beside PROGRAM  run the nodes and trackers that all releases have, and start every second one from
-                    PROGRAM, the platform of another release
+  --beside PROGRAM  start every second daemon from PROGRAM, the platform of another release
   --verify FOLDER   run nothing: verify the output files of an earlier run
   --sabotage KIND   plant a defect, to see the verification fail:
                       open-gate     the database ignores fencing tokens
@@ -67,10 +61,6 @@ pub enum Command {
         /// Whether to show the verdict as JSON.
         json: bool,
     },
-    /// Run as a [node](super::live) that the platform has started.
-    Node,
-    /// Run as a [tracker](super::track) that the platform has started.
-    Tracker,
     /// Run as a [daemon, sensor or guard](super::act) that the platform has started.
     Act(Vec<String>),
     /// Show [`HELP`].
@@ -158,8 +148,6 @@ pub fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Command, Fai
             DAEMON | SENSOR | GUARD => {
                 return Ok(Command::Act([option].into_iter().chain(arguments).collect()));
             }
-            NODE => return Ok(Command::Node),
-            TRACKER => return Ok(Command::Tracker),
             "--help" | "-h" => return Ok(Command::Help),
             other => return Err(Failure::new(format!("unknown option {other:?}; see --help"))),
         }

@@ -1,55 +1,31 @@
-//! The operating-system process of one daemon, node or tracker, and the faults that the rig injects
-//! into it.
+//! The operating-system process of one daemon, and the faults that the rig injects into it.
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use rustix::process::{Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions, kill_process, prlimit, waitid};
-use serde::Serialize;
 
 use super::failure::Failure;
 
 /// The handle of a child process. Clones refer to the same process.
 #[derive(Clone, Debug)]
-pub(super) struct Process(Arc<Mutex<Inner>>);
-
-#[derive(Debug)]
-struct Inner {
-    child: Child,
-    input: Option<ChildStdin>,
-}
+pub(super) struct Process(Arc<Mutex<Child>>);
 
 impl Process {
-    /// Starts the next of `programs` with the argument `role`. Also returns its standard output.
-    pub(super) fn start(programs: &Programs, role: &str) -> Result<(Self, ChildStdout), Failure> {
-        let mut command = Command::new(programs.next());
-        command.arg(role);
-        Self::spawn(command)
-    }
-
     /// Starts `command`. Also returns its standard output.
     pub(super) fn spawn(mut command: Command) -> Result<(Self, ChildStdout), Failure> {
-        let spawned = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let spawned = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn();
         let mut child =
             spawned.map_err(|error| Failure::at("start", command.get_program().as_ref(), error))?;
-        let (input, output) = (child.stdin.take(), child.stdout.take());
+        let output = child.stdout.take();
         let output = output.ok_or_else(|| Failure::new("a process was started without its output"))?;
-        Ok((Self(Arc::new(Mutex::new(Inner { child, input }))), output))
+        Ok((Self(Arc::new(Mutex::new(child))), output))
     }
 
     pub(super) fn id(&self) -> u32 {
-        self.lock().child.id()
-    }
-
-    /// Writes a line of JSON to the process's input. The message is dropped if the process has
-    /// exited.
-    pub(super) fn send(&self, message: &impl Serialize) {
-        if let (Ok(text), Some(input)) = (serde_json::to_string(message), &mut self.lock().input) {
-            drop(writeln!(input, "{text}"));
-        }
+        self.lock().id()
     }
 
     /// Sends SIGKILL.
@@ -87,7 +63,7 @@ impl Process {
 
     /// Waits until the process has exited, and reaps it.
     pub(super) fn wait(&self) {
-        drop(self.lock().child.wait());
+        drop(self.lock().wait());
     }
 
     fn signal(&self, signal: Signal) -> Option<Pid> {
@@ -101,13 +77,13 @@ impl Process {
     /// Calls `act` if the process is alive. Its id cannot be reused before it is reaped, and the
     /// lock prevents reaping during the call.
     fn if_alive<T>(&self, act: impl FnOnce(Pid) -> T) -> Option<T> {
-        let mut inner = self.lock();
-        let is_alive = inner.child.try_wait().is_ok_and(|ended| ended.is_none());
-        let pid = i32::try_from(inner.child.id()).ok().and_then(Pid::from_raw);
+        let mut child = self.lock();
+        let is_alive = child.try_wait().is_ok_and(|ended| ended.is_none());
+        let pid = i32::try_from(child.id()).ok().and_then(Pid::from_raw);
         pid.filter(|_| is_alive).map(act)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inner> {
+    fn lock(&self) -> MutexGuard<'_, Child> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -127,7 +103,7 @@ impl Programs {
         Ok(Self { paths: beside.into_iter().chain([own]).collect(), started: AtomicUsize::new(0) })
     }
 
-    fn next(&self) -> &Path {
+    pub(super) fn next(&self) -> &Path {
         &self.paths[self.started.fetch_add(1, Ordering::Relaxed) % self.paths.len()]
     }
 }

@@ -27,12 +27,6 @@ pub(super) const SECTIONS: &str = "sections.jsonl";
 pub(super) const REFUSED: &str = "refused.jsonl";
 /// The changes of the files and ports that the sensors watch: a [`Change`] per line.
 pub(super) const WORLD: &str = "world.jsonl";
-/// The files that the trackers hash: a folder.
-pub(super) const FILES: &str = "files";
-/// The steps of the trackers: an [`ExecutionRecord`] per line.
-pub(super) const EXECUTIONS: &str = "executions.jsonl";
-/// The final state of each file in the work-set: a [`ResultRecord`] per line.
-pub(super) const RESULTS: &str = "results.jsonl";
 /// The work of the daemons: one [`WorkRecord`].
 pub(super) const WORK: &str = "work.json";
 /// How many critical sections there were, as a number.
@@ -48,9 +42,6 @@ pub(super) struct RunRecord {
     /// Whether the rig can cut nodes off from the store.
     pub(super) can_be_cut_off: bool,
     pub(super) nodes: Vec<String>,
-    /// Whether the nodes were hosts with daemons. False for a run with `--beside`.
-    #[serde(default)]
-    pub(super) daemons: bool,
     pub(super) inputs: Inputs,
 }
 
@@ -78,26 +69,11 @@ pub(super) enum Write {
     Section(Section),
 }
 
-impl Write {
-    /// Returns the name of the grant that the writer must hold.
-    pub(super) fn thing(&self) -> String {
-        match self {
-            Self::Ticks(_) => TIMERS.into(),
-            Self::Poll(poll) => sensor_thing(&poll.sensor),
-            Self::Section(_) => MAINTENANCE.into(),
-        }
-    }
-}
-
 /// The election of the node that emits ticks.
 pub(super) const TIMERS: &str = "timers";
-/// The group of all nodes.
-pub(super) const PLATFORM: &str = "platform";
 /// The mutex of the maintenance.
 pub(super) const MAINTENANCE: &str = "maintenance";
 
-/// The name of the partitions, of which each sensor is one.
-pub(super) const SENSORS: &str = "sensors";
 /// The prefix of the names under which the resource fences sensors.
 pub(super) const SENSOR: &str = "sensor/";
 
@@ -173,77 +149,6 @@ pub(super) struct RefusedRecord {
     pub(super) token: u64,
     pub(super) highest: u64,
     pub(super) write: Write,
-}
-
-/// A step of an execution.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct ExecutionRecord {
-    pub(super) at: Moment,
-    pub(super) tracker: String,
-    #[serde(flatten)]
-    pub(super) execution: Execution,
-    pub(super) step: Step,
-}
-
-/// One attempt of a tracker at an item.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Execution {
-    /// The name of the file.
-    pub(super) item: String,
-    /// The token of the claim.
-    pub(super) token: u64,
-    /// How often the item was claimed, this time included.
-    pub(super) attempt: u32,
-}
-
-/// The steps of an execution that are logged.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum Step {
-    /// Logged before the work starts.
-    Begun,
-    /// Logged after the work.
-    Ended(Outcome),
-}
-
-/// How an execution ended, from the tracker's point of view.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum Outcome {
-    /// Its result became the item's result.
-    Accepted,
-    /// Its result was refused, because the item already has one.
-    AlreadyDone,
-    /// Its result was refused, because the tracker no longer holds the claim.
-    Stale,
-    /// The claim was lost before there was a result.
-    Lost,
-    /// The session was lost during the completion, so the result may have been accepted.
-    Unknown,
-    /// The file could not be read.
-    Failed(String),
-}
-
-/// The final state of an item in the work-set.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct ResultRecord {
-    pub(super) item: String,
-    /// How often it was claimed.
-    pub(super) attempts: u32,
-    /// How often a tracker died while it held the item.
-    pub(super) abandonments: u32,
-    /// Its result, if it is done.
-    pub(super) hashed: Option<Hashed>,
-}
-
-/// The result of an execution.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Hashed {
-    pub(super) sha256: String,
-    pub(super) bytes: u64,
-    pub(super) tracker: String,
-    /// The token of the claim.
-    pub(super) token: u64,
 }
 
 /// The rows of the daemons' database, together with the observations of their clients.

@@ -10,7 +10,7 @@ use super::inputs::Inputs;
 use super::narrator::span;
 use super::options::Options;
 use super::records::TIMERS;
-use super::site::{BOXES, NODES, TRACKERS};
+use super::site::BOXES;
 use super::verify::{Check, TakeOver, Verdict};
 
 /// The most problems of one check that the text report shows.
@@ -18,13 +18,11 @@ const SHOWN: usize = 5;
 
 /// Returns the text that is printed before the scenario begins.
 pub(super) fn opening(options: &Options, inputs: &Inputs, folder: &Path) -> String {
-    let cast = match options.beside {
-        Some(_) => format!("{} nodes and {} trackers", NODES.len(), TRACKERS.len()),
-        None => format!("{} boxes of {} daemons", BOXES.len(), ha_daemons::daemons::ROLES.len()),
-    };
     format!(
-        "{cast}, each a process; {} timers, {} sensors; \
+        "{} boxes of {} daemons, each a process; {} timers, {} sensors; \
          a node that is silent for {} (the ttl) is replaced\noutput files: {}\n",
+        BOXES.len(),
+        ha_daemons::daemons::ROLES.len(),
         inputs.timers.len(),
         inputs.sensors.len(),
         span(options.ttl),

@@ -7,11 +7,10 @@ use ha_core::Coordinator;
 use ha_core::election::{LeaderObserver, Observation};
 use ha_core::group::{Change, Group, View};
 
-use super::clock::Moment;
+use super::boxes::{Boxes, Host};
 use super::failure::Failure;
 use super::records::TIMERS;
-use super::site::{CONSOLE, Site};
-use super::store::Store;
+use super::site::{BOXES, CONSOLE, Site};
 use super::timeline::{Event, Fault, Timeline};
 
 /// How often the scenario checks a condition that it waits for.
@@ -22,43 +21,11 @@ pub(super) const PATIENCE: Duration = Duration::from_secs(10);
 /// How long the last writes need to arrive.
 const LAST_WRITES: Duration = Duration::from_millis(200);
 
-/// The nodes of a run, and the work that they are given.
-pub(super) trait Cluster {
-    type Node: Node;
-
-    const NAMES: &'static [&'static str];
-    /// The group in which each node has a member.
-    const GROUP: &'static str;
-    /// Whether the nodes have `crash_detection`.
-    const DETECTS_CRASHES: bool = false;
-
-    fn start(&self, name: &'static str) -> Result<Self::Node, Failure>;
-    fn begin_work(&mut self);
-    async fn end_work(&mut self) -> Result<(), Failure>;
-    /// Returns whether a poll of `sensor` that began after `since` is recorded.
-    async fn was_polled(&self, sensor: &str, since: Moment) -> bool;
-    /// Shuts the nodes down, and completes the output files.
-    async fn finish(self, nodes: &mut [Self::Node]) -> Result<(), Failure>;
-}
-
-/// The faults that the scenario can inject into a node.
-pub(super) trait Node {
-    fn name(&self) -> &'static str;
-    fn kill(&self);
-    /// Freezes the node while a tick is in flight to the records. Returns false if no tick comes.
-    async fn freeze_while_it_emits(&self) -> bool;
-    fn resume(&self);
-    fn set_cut(&self, store: &Store, is_cut: bool);
-    async fn hand_over(&self, to: &str);
-    /// Asks the node to shut down, and waits until it is gone.
-    async fn shut_down(&mut self);
-}
-
 /// A running scenario. It acts as the operator of the platform.
-struct Scenario<C: Cluster> {
+struct Scenario {
     site: Site,
-    cluster: C,
-    nodes: Vec<C::Node>,
+    cluster: Boxes,
+    nodes: Vec<Host>,
     /// The rig's view of the store. An observer holds no grants and does not count as a node.
     console: Coordinator,
     timers: LeaderObserver,
@@ -66,15 +33,15 @@ struct Scenario<C: Cluster> {
 }
 
 /// Starts the nodes, injects each fault into the current leader, and stops the remaining nodes.
-pub(super) async fn run<C: Cluster>(cluster: C, site: Site) -> Result<(), Failure> {
+pub(super) async fn run(cluster: Boxes, site: Site) -> Result<(), Failure> {
     let runtime = site.runtime.clone();
     let console = site.connect(CONSOLE, |builder| builder.observer().runtime(runtime)).await?;
     let timers = console.election(TIMERS)?.observe();
-    let members = console.group(C::GROUP)?;
+    let members = console.group(TIMERS)?;
     let mut scenario = Scenario { site, cluster, nodes: Vec::new(), console, timers, members };
     let watching = watch(scenario.members.clone(), scenario.site.timeline.clone());
     scenario.site.runtime.spawn("members", Box::pin(watching));
-    for name in C::NAMES {
+    for name in BOXES {
         scenario.nodes.push(scenario.cluster.start(name)?);
     }
     scenario.wait_for_all_members().await;
@@ -136,9 +103,9 @@ async fn watch(members: Group, timeline: Timeline) {
     }
 }
 
-impl<C: Cluster> Scenario<C> {
+impl Scenario {
     async fn kill_the_leader(&mut self) -> Option<&'static str> {
-        self.announce(if C::DETECTS_CRASHES && !self.site.store.sees_deaths() {
+        self.announce(if !self.site.store.sees_deaths() {
             "The leader of the timers is killed. Its machine is up, so crash detection saves the ttl."
         } else {
             "The leader of the timers is killed."
@@ -207,7 +174,7 @@ impl<C: Cluster> Scenario<C> {
         let can_lead = |view: &View| view.available().any(|member| box_of(&member.node) != leader);
         let view = self.members.wait_until(can_lead).await.ok()?;
         let is_available = |name: &str| view.available().any(|member| box_of(&member.node) == name);
-        C::NAMES.iter().copied().find(|name| *name != leader && is_available(name))
+        BOXES.into_iter().find(|name| *name != leader && is_available(name))
     }
 
     async fn restart(&mut self, killed: Option<&'static str>) -> Result<(), Failure> {
@@ -277,12 +244,12 @@ impl<C: Cluster> Scenario<C> {
     }
 
     /// Waits until a node leads the timers, and returns it.
-    async fn leader(&self) -> Option<&C::Node> {
+    async fn leader(&self) -> Option<&Host> {
         wait_for(&self.site, POLL_INTERVAL, async || self.current_leader()).await
     }
 
     /// Returns the leader of the timers, as the rig's observer sees it.
-    fn current_leader(&self) -> Option<&C::Node> {
+    fn current_leader(&self) -> Option<&Host> {
         let Observation::Leader(leader) = self.timers.current() else { return None };
         self.nodes.iter().find(|node| node.name() == box_of(&leader.node))
     }

@@ -18,17 +18,10 @@ use super::world::World;
 /// The names of the hosts.
 pub(super) const BOXES: [&str; 3] = ["box-1", "box-2", "box-3"];
 
-/// The names of the nodes, with `--beside`.
-pub(super) const NODES: [&str; 4] = ["node-1", "node-2", "node-3", "node-4"];
-
-/// The names of the trackers.
-pub(super) const TRACKERS: [&str; 3] = ["tracker-1", "tracker-2", "tracker-3"];
-
 /// The node name of the rig's observer, which holds no grants.
 pub(super) const CONSOLE: &str = "console";
 
-/// The node name under which the rig writes: it adds the trackers' work and sends operator
-/// commands.
+/// The node name under which the rig writes: it sends operator commands.
 pub(super) const INTAKE: &str = "intake";
 
 /// The environment in which the nodes run.

@@ -1,6 +1,5 @@
 //! The events of a run. Each is appended to the events file and printed when it happens.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::io::Write;
 use std::path::Path;
@@ -29,8 +28,6 @@ pub(super) enum Event {
     Granted { node: String, thing: String, token: u64 },
     /// A node has noticed that its grant ended.
     Ended { node: String, thing: String, token: u64, reason: String },
-    /// A new leader of the timers found these ticks missing and emits them late.
-    CatchesUp { node: String, ticks: usize, oldest_late_ms: u64, predecessor: String },
     /// A node's session is suspect. Its grants stay valid for `remaining_ms`.
     Suspect { node: String, remaining_ms: u64 },
     /// A node's session is no longer suspect.
@@ -47,12 +44,6 @@ pub(super) enum Event {
     Here { node: String },
     /// The rig's observer sees a node leave the group.
     Gone { node: String },
-    /// All trackers start at the same instant, with all files in the work-set.
-    TrackersStart { trackers: usize, files: usize },
-    /// Other trackers have restarted the files of a dead one, the last `after_ms` after its death.
-    Rescued { from: String, files: usize, after_ms: u64 },
-    /// How many files each tracker has hashed.
-    Hashed { files: BTreeMap<String, u64> },
     /// An unexpected error occurred.
     Trouble { node: Option<String>, message: String },
     /// The whole machine stalled from `since` until now.

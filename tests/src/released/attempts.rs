@@ -40,8 +40,9 @@ pub(super) async fn play(one: &Coordinator, two: &Coordinator, gone: Coordinator
     let work = thumbnails(one);
     work.add_all(PREFETCHED.map(|id| Item::new(id, 0))).await.unwrap();
     let worker = work.clone().prefetch(PREFETCHED.len());
-    let worker =
-        tokio::spawn(async move { worker.run(1, |_| pending::<Result<(), Failure>>()).await.unwrap() });
+    let worker = tokio::spawn(async move {
+        worker.run_with(1, (), |(), _| pending::<Result<(), Failure>>()).await.unwrap()
+    });
     until("the worker has prefetched", async || work.stats().await.unwrap().claimed == 3).await;
     worker
 }

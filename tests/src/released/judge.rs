@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ha_core::election::{Leader, Observation, Observer};
+use ha_core::election::{Leader, LeaderObserver, Observation};
 use ha_core::group::{Profile, Status as Wanted};
+use ha_core::inspect::{Cause, Severity};
 use ha_core::spi::{Backend, Session, SessionId};
 use ha_core::work_set::{Added, Stats, Status};
 use ha_core::{Coordinator, Grant};
@@ -34,6 +35,8 @@ pub async fn judge(backend: impl Fn() -> Arc<dyn Backend>, entries: &str) {
 
     let today = connect(backend(), "box-9").await;
     let opened = Opened { administrator, today, largest: largest_token(&stored) };
+    let reports = |entry: &Stored| String::from_utf8_lossy(&entry.value).contains(r#""reports":true"#);
+    Box::pin(opened.old_processes_are_named(!stored.iter().any(reports))).await;
     if terms::are_in(&stored) {
         terms::judge_while_held(&opened.today).await;
         tasks::judge_while_held(&opened.today).await;
@@ -142,11 +145,7 @@ impl Opened {
     /// Checks each recipe while the sessions of the dump are alive, ends them, and goes on.
     async fn every_recipe_goes_on(&self, stored: &[Stored], found: &[Stored]) {
         self.leaders_and_members(found).await;
-        let has_operations = operations::are_in(stored);
-        self.operators_see_it(has_operations).await;
-        if !has_operations {
-            self.operators_cannot_steer_it().await;
-        }
+        self.operators_see_it(operations::are_in(stored)).await;
         self.documents().await;
         self.items().await;
         self.what_is_held_stays_held().await;
@@ -172,12 +171,16 @@ impl Opened {
         assert_eq!(inspector.slots("ports").await.unwrap().found.unwrap().holders[&1].node, "box-2");
     }
 
-    async fn operators_cannot_steer_it(&self) {
-        let steering = self.today.steer();
-        for answer in [steering.hand_over("timers", None).await, steering.drain("box-1").await] {
-            let answer = answer.unwrap().to_string();
-            assert!(answer.starts_with("refused") && answer.contains("knows no wishes"), "{answer}");
-        }
+    /// A release before 7421d15f is recognised, and is a critical problem. No dump has a protocol number.
+    async fn old_processes_are_named(&self, is_recognisable: bool) {
+        let inspector = self.today.inspect();
+        let old = inspector.node("box-1").await.unwrap();
+        let problem = old.problems.iter().find(|problem| problem.cause == Cause::NotReporting);
+        assert_eq!(problem.map(|problem| problem.severity), is_recognisable.then_some(Severity::Critical));
+        assert_eq!(old.found.unwrap().processes[0].protocol, 0);
+
+        let own = inspector.node(self.today.node()).await.unwrap();
+        assert_eq!((own.found.unwrap().processes[0].protocol, own.problems), (1, Vec::new()));
     }
 
     async fn leaders_and_members(&self, found: &[Stored]) {
@@ -367,7 +370,7 @@ impl Opened {
 }
 
 /// The next leader that `timers` observes, or `None` if the election is vacant.
-async fn next_leader(timers: &mut Observer) -> Option<Leader> {
+async fn next_leader(timers: &mut LeaderObserver) -> Option<Leader> {
     let known = async {
         loop {
             match timers.next().await.unwrap() {

@@ -21,8 +21,8 @@ const INTERVAL: Duration = Duration::from_secs(9 * 60);
 pub(super) async fn play(one: &Coordinator) -> JoinHandle<()> {
     executions(one).add_all(ITEMS.map(|(id, payload)| Item::new(id, payload))).await.unwrap();
     let tracker = executions(one).keep(10).retry(Retry::default().consecutive_failures(true));
-    let poll = |_| async { Err::<(), _>(Failure::retry_after(INTERVAL, "running")) };
-    let worker = tokio::spawn(async move { tracker.run(ITEMS.len(), poll).await.unwrap() });
+    let poll = |(), _| async { Err::<(), _>(Failure::retry_after(INTERVAL, "running")) };
+    let worker = tokio::spawn(async move { tracker.run_with(ITEMS.len(), (), poll).await.unwrap() });
     until("the worker has announced its items", async || announced(one).await == [(3, 10)]).await;
     worker
 }

@@ -12,6 +12,27 @@
 //! | `sources/<backend>.…`, `targets/<backend>.…` | the raw content of two stores with [moves](Moves) |
 //! | `platform.export`, `export.entries` | an [export](export_scene), and the entries of its source |
 //!
+//! # What each dump has
+//!
+//! The first dump of a store has every recipe in use, and so has each dump up to `a4be32a`. Later dumps
+//! have only what their release has added.
+//!
+//! | release | what it adds |
+//! |---|---|
+//! | `2ca5d23` | a finished and a running job, a drained node, a paused work-set, a virtual address |
+//! | `a4be32a` | a rate limit and the limits of work-sets, partly used; items with headers; cancelled, postponed and replaced items; a job's history, pause and request; two roll-outs |
+//! | `a4be32a`, on PostgreSQL | the schema of format 1, a row in the outbox, a mark of `ha.complete`, and the text of a fence |
+//! | `7421d15f` | terms of elections with each kind of end; a report of tasks; the past attempts of items; a dated dead letter; prefetched items; the times of a rate's uses; the time by which a crontab has to begin a job |
+//! | `7421d15f`, on PostgreSQL | the schema of format 3, and rows in the outbox with a priority, a time and headers |
+//! | `7421d15f`, on Kubernetes | the first dump: a ConfigMap with a state of format 1, and the Leases |
+//! | `43b8afe9` | work-sets with keys: a long queue, a blocked, a delayed and an interrupted key, and the turn of a dead worker; the record of a crash; a session with crash detection |
+//! | `43b8afe9`, on PostgreSQL | the schema of format 4, and rows in the outbox that are grouped by priority and by key |
+//! | `43b8afe9`, on Kubernetes | the times of the last write of the state and of each renewal, and the annotation of leaders |
+//! | `9db3a6d2` | named partitions: a list with a version, members with limits, a draining name and two unassigned ones; kept items; the time of an interrupted key; the invocation of a neighbour |
+//! | `9db3a6d2`, in `sources/` and `targets/` | the two stores of moves: a finished one, one that was called off, two with a partial copy, and a source that an export has retired. On PostgreSQL, the triggers that refuse `ha.add` |
+//! | `22cda738` | a semaphore whose permits were set; a registry; the pages of a member's tokens; one store of an election on two; moves and an export with the present records |
+//! | `22cda738`, on MySQL | the first dump: the tables and procedures of format 1 |
+//!
 //! # Making a dump
 //!
 //! [`Scene`] uses each recipe and keeps what it holds. The first dump of a backend has all of it,

@@ -85,7 +85,7 @@ fn workers_get_room_again() {
             let work = node.work_set::<u8>("mails").unwrap();
             work.set_rate_limit(Some(rate())).await.unwrap();
             work.add_all(["a", "b", "c"].map(|id| Item::new(id, 0))).await.unwrap();
-            work.run(1, |_| async { Ok(uses.fetch_add(1, Ordering::Relaxed)) }).await.unwrap();
+            work.run_with(1, (), |(), _| async { Ok(uses.fetch_add(1, Ordering::Relaxed)) }).await.unwrap();
         })
     });
     assert_eq!(uses, [1, 2]);

@@ -17,7 +17,7 @@ use std::process::Command;
 
 use crate::failure::Failure;
 use crate::python::Environment;
-use crate::released::Release;
+use crate::released::{self, RELEASE};
 use crate::workspace::Workspace;
 use crate::{command, hatk, javascript, setup};
 
@@ -95,7 +95,7 @@ pub(crate) fn folder(workspace: &Workspace) -> PathBuf {
 pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<(), Failure> {
     let (peers, stores) = (Peers::new(workspace), fetch_servers(workspace, words)?);
     let has = |store| stores.contains(&store);
-    peers.ours(None, &stores, needs_hatk(words))?;
+    peers.ours(Version::Today, &stores, needs_hatk(words))?;
     if has("etcd") {
         peers.go()?;
     }
@@ -115,15 +115,13 @@ pub(crate) fn prepare(workspace: &Workspace, words: &[&str]) -> Result<(), Failu
     Ok(())
 }
 
-/// Prepares the servers, and our side from both the working tree and `release`.
-pub(crate) fn prepare_release(
-    workspace: &Workspace,
-    release: Release,
-    words: &[&str],
-) -> Result<(), Failure> {
+/// Prepares the servers, and our side from both the working tree and the last release.
+pub(crate) fn prepare_release(workspace: &Workspace, words: &[&str]) -> Result<(), Failure> {
     fetch_servers(workspace, words)?;
     let peers = Peers::new(workspace);
-    [None, Some(release)].into_iter().try_for_each(|version| peers.ours(version, &[], needs_hatk(words)))
+    [Version::Today, Version::Released]
+        .into_iter()
+        .try_for_each(|version| peers.ours(version, &[], needs_hatk(words)))
 }
 
 /// Returns the stores that `words` select. Naming no store selects all.
@@ -143,6 +141,13 @@ fn is_store(word: &str) -> bool {
     STORES.iter().any(|(store, _)| *store == word)
 }
 
+/// Our side of a benchmark: the working tree, or the last release.
+#[derive(Clone, Copy)]
+enum Version {
+    Today,
+    Released,
+}
+
 struct Peers<'a> {
     workspace: &'a Workspace,
     sources: PathBuf,
@@ -154,13 +159,11 @@ impl<'a> Peers<'a> {
         Self { workspace, sources: workspace.root().join(SOURCES), folder: folder(workspace) }
     }
 
-    /// Builds our side from a `release`, or else from the working tree.
-    fn ours(&self, release: Option<Release>, stores: &[&str], with_hatk: bool) -> Result<(), Failure> {
-        let (tree, name, prefix) = match release {
-            Some(release) => {
-                (release.sources(self.workspace)?, format!("ours-{}", release.commit), "release/")
-            }
-            None => (self.workspace.root().to_owned(), "ours".to_owned(), ""),
+    /// Builds our side.
+    fn ours(&self, version: Version, stores: &[&str], with_hatk: bool) -> Result<(), Failure> {
+        let (tree, name, prefix) = match version {
+            Version::Released => (released::sources(self.workspace)?, format!("ours-{RELEASE}"), "release/"),
+            Version::Today => (self.workspace.root().to_owned(), "ours".to_owned(), ""),
         };
         let program = ours::build(self.workspace, &tree, &name, stores)?;
         for library in ["ours", "plain", "stream"] {
@@ -169,9 +172,9 @@ impl<'a> Peers<'a> {
         if !with_hatk {
             return Ok(());
         }
-        let site = match release {
-            Some(_) => hatk::release_of(self.workspace, &tree)?,
-            None => hatk::release(self.workspace)?,
+        let site = match version {
+            Version::Released => hatk::release_of(self.workspace, &tree)?,
+            Version::Today => hatk::release(self.workspace)?,
         };
         let (path, python) = (format!("PYTHONPATH={}", site.display()), self.python()?);
         let (worker, locks) =

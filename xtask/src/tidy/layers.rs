@@ -19,7 +19,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("engine", "engine report"),
     ("recipes", "store lock election group registry partition slots rate work_set job acquire"),
     ("operators", "inspect steer moving"),
-    ("coordinator", "coordinator probe guide manual"),
+    ("coordinator", "coordinator probe manual"),
     ("tests", "testing"),
 ];
 

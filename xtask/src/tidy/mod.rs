@@ -54,9 +54,6 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     Ok(Verdict::Passed)
 }
 
-/// Code written against earlier releases. It must not change, so the rules skip it.
-const RELEASED: &str = "ha-toolkit/tests/released/";
-
 /// The text files of the project.
 #[derive(Debug)]
 struct Tree {
@@ -77,7 +74,7 @@ struct File {
 impl Tree {
     fn load(workspace: &Workspace) -> Result<Self, Failure> {
         let mut files = Vec::new();
-        for path in workspace.files()?.into_iter().filter(|path| !path.starts_with(RELEASED)) {
+        for path in workspace.files()? {
             let bytes = fs::read(workspace.root().join(&path))
                 .map_err(Failure::because(format!("read {}", path.display())))?;
             // A file that is not UTF-8 counts as binary, and no rule reads it.

@@ -13,7 +13,7 @@ const EXCEPTION: &str = "// Not forwarded:";
 
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     let (defaults, mut problems) = (defaults(tree), Vec::new());
-    for (file, source) in tree.rust("").filter(|(file, _)| !file.path.contains("/released/")) {
+    for (file, source) in tree.rust("") {
         let code = source.code();
         for at in source.behind_word("impl") {
             let Some((head, body)) = item(&code[at..]) else { continue };

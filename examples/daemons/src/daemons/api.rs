@@ -91,8 +91,7 @@ pub(super) fn only_for_users<S: Clone + Send + Sync + 'static>(
 
 async fn authenticate(State(options): State<Arc<Options>>, request: Request, next: Next) -> Response {
     let key = request.headers().get("authorization").and_then(|header| bearer_key(header.as_bytes()));
-    let hash =
-        key.map(|key| hex::encode(Sha256::digest(key)));
+    let hash = key.map(|key| hex::encode(Sha256::digest(key)));
     let is_user =
         hash.is_some_and(|hash| options.users.values().any(|known| known.eq_ignore_ascii_case(&hash)));
     if is_user || options.users.is_empty() {

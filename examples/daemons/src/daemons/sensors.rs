@@ -34,11 +34,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use axum::Router;
+use ha::Grant;
+use ha::events::Standing;
 use ha::group::Profile;
 use ha::partition::Partitions;
 use ha::partition::planner::{Plan, Planner as _, Problem, Requirement, StaticMap, Sticky};
-use ha::events::Standing;
-use ha::{Grant};
 use serde::Deserialize;
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};

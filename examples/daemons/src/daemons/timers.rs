@@ -17,9 +17,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use axum::Router;
-use ha::job::Schedule;
+use ha::Grant;
 use ha::inspect::Timestamp;
-use ha::{Grant};
+use ha::job::Schedule;
 use serde::Deserialize;
 use serde_json::json;
 

@@ -8,13 +8,13 @@ use std::time::Duration;
 use anyhow::Context;
 use axum::Router;
 use futures_util::future::try_join_all;
+use ha::Coordinator;
+use ha::config::CoordinatorBuilder;
 use ha::group::Profile;
 use ha::inspect::{TaskInfo, TaskState};
 use ha::job::Schedule;
 use ha::runtime::{IoThread, Process, Processes};
 use ha::work_set::{Failure, Item, OnDeadLetter};
-use ha::config::CoordinatorBuilder;
-use ha::{Coordinator};
 use ha_console::{Console, Login};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -299,11 +299,16 @@ impl Task {
             }
             Self::Work { millis } => {
                 let work_set = node.work_set::<Value>(&name)?;
-                work_set.run(2, |attempt| work(attempt.item().clone(), attempt.number(), millis)).await
+                work_set
+                    .run_with(2, (), |(), attempt| work(attempt.item().clone(), attempt.number(), millis))
+                    .await
             }
             Self::Job { seconds, failure } => {
                 let job = node.job(&name, Schedule::every(Duration::from_secs(seconds))?)?;
-                job.try_run(|_| std::future::ready(failure.clone().map_or(Ok(()), Err))).await
+                job.run_with((), |(), _| {
+                    std::future::ready(failure.as_ref().map_or(Ok(()), |it| Err(it.into())))
+                })
+                .await
             }
             Self::Fail { reason } => {
                 let task = TaskInfo::new(&name, TaskState::Failing).because(&reason);

@@ -6,9 +6,9 @@ mod sessions;
 
 use std::time::Duration;
 
-use ha::spi::{Capabilities, Scope, Txn};
+use ha::Coordinator;
 use ha::config::Scheme;
-use ha::{Coordinator};
+use ha::spi::{Capabilities, Scope, Txn};
 use serde_json::json;
 
 use super::promises::{self, Promise};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use ha::spi::Capabilities;
 use ha::config::Scheme;
+use ha::spi::Capabilities;
 use ha::{StoreUrl, Timing};
 
 use super::{Findings, Passed};

@@ -6,8 +6,8 @@ use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use flate2::bufread::MultiGzDecoder;
+use ha::StoreUrl;
 use ha::config::Scheme;
-use ha::{StoreUrl};
 
 use crate::failure::{Cause, Failure, Result};
 

@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use ha::StoreUrl;
+use ha::config::Scheme;
 use ha::moving::{Endpoint, ImportOptions, Mover, Progress, Summary, check_export};
 use ha::spi::Visible;
-use ha::config::Scheme;
-use ha::{StoreUrl};
 use serde_json::json;
 
 use crate::failure::{Failure, Result};

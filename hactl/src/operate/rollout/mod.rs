@@ -304,8 +304,12 @@ fn read_value(argument: Option<String>, file: Option<PathBuf>) -> Result<String>
         (None, None) => Box::new(std::io::stdin()),
     };
     let reason = match ha::setting::read_text(source, VALUE_BYTES) {
-        Ok(text) if text.contains('\0') => "the value is not text; save it as UTF-8, or publish a reference to it",
-        Ok(text) if text.trim().is_empty() => "the value is empty; check the command or the file that it comes from",
+        Ok(text) if text.contains('\0') => {
+            "the value is not text; save it as UTF-8, or publish a reference to it"
+        }
+        Ok(text) if text.trim().is_empty() => {
+            "the value is empty; check the command or the file that it comes from"
+        }
         Ok(text) => return Ok(text),
         Err(error) if error.kind() == std::io::ErrorKind::FileTooLarge => {
             "the value has more than 64 KiB; publish a reference instead, such as a URL or a commit"

@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::time::Duration;
 
-use ha::inspect::{InterruptedKey, ItemInfo, ItemState, WorkSetInfo, Timestamp};
+use ha::Coordinator;
+use ha::inspect::{InterruptedKey, ItemInfo, ItemState, Timestamp, WorkSetInfo};
 use ha::work_set::{Status, WorkSet};
-use ha::{Coordinator};
 use serde_json::json;
 
 use super::json_text::{self, JsonText};

@@ -97,12 +97,13 @@ fn read(path: &Path) -> Result<String, String> {
     if fs::metadata(path).is_ok_and(|file| file.file_type().is_fifo()) {
         return Err("it is a pipe, and a template is read more than once; save it as a file".into());
     }
-    File::open(path).and_then(|file| ha::setting::read_text(file, MOST_BYTES)).map_err(|error| {
-        if error.kind() == ErrorKind::FileTooLarge {
-            return format!("it is longer than {} MiB; split it with `include`", MOST_BYTES >> 20);
+    match File::open(path).and_then(|file| ha::setting::read_text(file, MOST_BYTES)) {
+        Ok(text) if text.contains('\0') => Err("it is not text; save it as UTF-8".into()),
+        Err(error) if error.kind() == ErrorKind::FileTooLarge => {
+            Err(format!("it is longer than {} MiB; split it with `include`", MOST_BYTES >> 20))
         }
-        error.to_string()
-    })
+        text => text.map_err(|error| error.to_string()),
+    }
 }
 
 /// A single pass over the tokens that enforces the limits, and finds each `~` and each slice.

@@ -353,6 +353,9 @@ fn an_endless_file_and_one_that_is_no_utf8_are_refused() {
     let (latin, pipe) = (folder.path().join("latin"), folder.path().join("pipe"));
     fs::write(&latin, b"a\ncaf\xe9").unwrap();
     assert!(failure(&latin).contains("line 2 is not UTF-8"));
+    let utf_32 = folder.path().join("utf-32");
+    fs::write(&utf_32, b"\xff\xfe\0\0a\0\0\0").unwrap();
+    assert!(failure(&utf_32).contains("it is not text"));
     rustix::fs::mkfifoat(rustix::fs::CWD, &pipe, rustix::fs::Mode::RWXU).unwrap();
     assert!(failure(&pipe).contains("it is a pipe"));
 }

@@ -15,7 +15,7 @@ use super::{DAEMON, SETTINGS, Shared, plain};
 use crate::failure::Failure;
 use crate::process::Process;
 use crate::records::{SENSOR, TIMERS, sensor_thing};
-use crate::scenario::{Node, wait_for};
+use crate::scenario::wait_for;
 use crate::store::Store;
 use crate::timeline::{Event, EventRecord, Fault};
 use ha_daemons::daemons::ROLES;
@@ -51,7 +51,7 @@ impl Host {
     fn start_daemon(&self, role: &'static str) -> Result<Daemon> {
         let (shared, name) = (Arc::clone(&self.shared), self.name);
         let site = &shared.site;
-        let mut command = Command::new(std::env::current_exe()?);
+        let mut command = Command::new(site.programs.next());
         for variable in Settings::variables() {
             command.env_remove(variable);
         }
@@ -118,14 +118,12 @@ impl Host {
         }
         Ok(lock)
     }
-}
 
-impl Node for Host {
-    fn name(&self) -> &'static str {
+    pub(crate) fn name(&self) -> &'static str {
         self.name
     }
 
-    fn kill(&self) {
+    pub(crate) fn kill(&self) {
         for daemon in self.daemons.values() {
             daemon.is_to_end.store(true, Ordering::SeqCst);
             daemon.process.kill();
@@ -133,7 +131,8 @@ impl Node for Host {
         self.shared.place.pass_writes(self.name);
     }
 
-    async fn freeze_while_it_emits(&self) -> bool {
+    /// Freezes the host while a tick is in flight to the records. Returns false if no tick comes.
+    pub(crate) async fn freeze_while_it_emits(&self) -> bool {
         let site = &self.shared.site;
         let lock = match self.hold_up_a_tick().await {
             Ok(lock) => lock,
@@ -158,12 +157,12 @@ impl Node for Host {
         true
     }
 
-    fn resume(&self) {
+    pub(crate) fn resume(&self) {
         self.daemons.values().for_each(|daemon| daemon.process.resume());
         self.shared.place.pass_writes(self.name);
     }
 
-    fn set_cut(&self, store: &Store, is_cut: bool) {
+    pub(crate) fn set_cut(&self, store: &Store, is_cut: bool) {
         match store {
             Store::File { .. } => {
                 self.daemons.values().for_each(|daemon| daemon.process.forbid_files(is_cut))
@@ -172,7 +171,7 @@ impl Node for Host {
         }
     }
 
-    async fn hand_over(&self, to: &str) {
+    pub(crate) async fn hand_over(&self, to: &str) {
         let (steering, to) = (self.shared.operator.steer(), format!("{to}/{TIMERS}"));
         // The operator command fails while the store is losing a server, so retry it.
         let is_done = async || {
@@ -181,7 +180,8 @@ impl Node for Host {
         wait_for(&self.shared.site, POLL_INTERVAL * 10, is_done).await;
     }
 
-    async fn shut_down(&mut self) {
+    /// Asks the daemons to shut down, and waits until they are gone.
+    pub(crate) async fn shut_down(&mut self) {
         self.stop(&ROLES).await;
         self.shared.site.timeline.record(Event::Stopped { node: self.name.into() });
     }

@@ -1,4 +1,4 @@
-//! The cluster of a normal run: three hosts that run the real daemons.
+//! The cluster of a run: three hosts that run the real daemons.
 //!
 //! `host` starts the processes of a host and injects faults, and `role` is the code that runs in
 //! them. `users` gives them work over HTTP. After the run, `export` copies their records into the
@@ -21,17 +21,16 @@ use tokio::task::JoinHandle;
 use super::clock::Moment;
 use super::failure::Failure;
 use super::options::Sabotage;
-use super::records::TIMERS;
-use super::scenario::{Cluster, Node as _, box_of, wait_for};
-use super::site::{BOXES, INTAKE, Site};
+use super::scenario::{box_of, wait_for};
+use super::site::{INTAKE, Site};
 use super::timeline::{Event, Timeline};
 use ha_daemons::service::database::Database;
 use ha_daemons::sql;
-use host::Host;
 use place::Place;
 use role::SensorConfig;
 use users::Users;
 
+pub(super) use host::Host;
 pub use role::act;
 pub(super) use role::{DAEMON, SENSOR};
 
@@ -77,28 +76,21 @@ impl Boxes {
         let refusals = tokio::spawn(record_refusals(site.timeline.clone(), shared.database.clone()));
         Ok(Self { shared, users, refusals })
     }
-}
 
-impl Cluster for Boxes {
-    type Node = Host;
-
-    const NAMES: &'static [&'static str] = &BOXES;
-    const GROUP: &'static str = TIMERS;
-    const DETECTS_CRASHES: bool = true;
-
-    fn start(&self, name: &'static str) -> Result<Host, Failure> {
+    pub(super) fn start(&self, name: &'static str) -> Result<Host, Failure> {
         Host::start(&self.shared, name)
     }
 
-    fn begin_work(&mut self) {
+    pub(super) fn begin_work(&mut self) {
         self.users.begin(&self.shared.operator);
     }
 
-    async fn end_work(&mut self) -> Result<(), Failure> {
+    pub(super) async fn end_work(&mut self) -> Result<(), Failure> {
         self.users.stop().await
     }
 
-    async fn was_polled(&self, sensor: &str, since: Moment) -> bool {
+    /// Returns whether a poll of `sensor` that began after `since` is recorded.
+    pub(super) async fn was_polled(&self, sensor: &str, since: Moment) -> bool {
         let last = sql!(
             "SELECT payload FROM triggers WHERE kind = $1 ORDER BY seq DESC LIMIT 1",
             &format!("sensor.{}", plain(sensor))
@@ -107,7 +99,8 @@ impl Cluster for Boxes {
         last.and_then(|row| export::poll(row.json(0)).ok()).is_some_and(|poll| poll.start > since)
     }
 
-    async fn finish(self, hosts: &mut [Host]) -> Result<(), Failure> {
+    /// Shuts the hosts down, and completes the output files.
+    pub(super) async fn finish(self, hosts: &mut [Host]) -> Result<(), Failure> {
         let Shared { site, database, .. } = &*self.shared;
         for host in &mut *hosts {
             host.stop(&["timers", "sensors"]).await;

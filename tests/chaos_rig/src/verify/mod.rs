@@ -5,7 +5,6 @@
 //! not. The unit tests break one thing in a correct `sample` run, which proves that each check can
 //! fail.
 
-mod executions;
 mod fence;
 mod members;
 mod outputs;
@@ -89,14 +88,7 @@ fn judge(folder: &Path, outputs: &Outputs) -> Verdict {
         members::check(outputs),
         sections::check(outputs),
     ];
-    match &outputs.work {
-        Some(work) => checks.extend(work::checks(work)),
-        None => checks.extend([
-            executions::check_results(outputs),
-            executions::check_duplicates(outputs),
-            executions::check_rescue(outputs),
-        ]),
-    }
+    checks.extend(work::checks(&outputs.work));
     checks.push(polls::check_readings(outputs));
     Verdict { output: folder.into(), checks, take_overs }
 }

@@ -1,16 +1,15 @@
 //! The output files of a run, read back.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::beside::{hash_all, read_counter};
+use serde::de::DeserializeOwned;
+
 use crate::clock::Moment;
 use crate::failure::Failure;
 use crate::records::{
-    Change, EVENTS, EXECUTIONS, ExecutionRecord, FILES, POLLS, PollRecord, REFUSED, RESULTS, RUN,
-    RefusedRecord, ResultRecord, RunRecord, SECTIONS, SectionRecord, TICKS, TickRecord, WORK, WORLD,
-    WorkRecord, Write, read_lines,
+    COUNTER, Change, EVENTS, POLLS, PollRecord, REFUSED, RUN, RefusedRecord, RunRecord, SECTIONS,
+    SectionRecord, TICKS, TickRecord, WORK, WORLD, WorkRecord, Write, read_lines,
 };
 use crate::timeline::{Event, EventRecord, Fault};
 
@@ -27,12 +26,7 @@ pub(super) struct Outputs {
     pub(super) sections: Vec<SectionRecord>,
     pub(super) refused: Vec<RefusedRecord>,
     pub(super) world: Vec<Change>,
-    pub(super) executions: Vec<ExecutionRecord>,
-    pub(super) results: Vec<ResultRecord>,
-    /// The hash and the size of each of the trackers' files, computed again by the verifier.
-    pub(super) hashes: BTreeMap<String, (String, u64)>,
-    /// The work of the daemons. `None` for a run with `--beside`.
-    pub(super) work: Option<WorkRecord>,
+    pub(super) work: WorkRecord,
     pub(super) counter: u64,
     /// When the final shutdown began.
     pub(super) stopping: Moment,
@@ -49,13 +43,11 @@ pub(super) struct Injection<'a> {
 impl Outputs {
     /// Reads the files in `folder`.
     pub(super) fn read(folder: &Path) -> Result<Self, Failure> {
-        let run = read_lines::<RunRecord>(folder, RUN)?;
-        let run =
-            run.into_iter().next().ok_or_else(|| Failure::at("use", &folder.join(RUN), "it is empty"))?;
+        let run = read_one(folder, RUN)?;
         let events: Vec<EventRecord> = read_lines(folder, EVENTS)?;
         let stopping = events.iter().find(|record| record.event == Event::Stopping).map(|record| record.at);
         let unfinished = || Failure::at("use", &folder.join(EVENTS), "the run did not finish");
-        let mut outputs = Self {
+        Ok(Self {
             run,
             stopping: stopping.ok_or_else(unfinished)?,
             events,
@@ -64,21 +56,9 @@ impl Outputs {
             sections: read_lines(folder, SECTIONS)?,
             refused: read_lines(folder, REFUSED)?,
             world: read_lines(folder, WORLD)?,
-            executions: Vec::new(),
-            results: Vec::new(),
-            hashes: BTreeMap::new(),
-            work: None,
-            counter: read_counter(folder)?,
-        };
-        if outputs.run.daemons {
-            let empty = || Failure::at("use", &folder.join(WORK), "it is empty");
-            outputs.work = Some(read_lines(folder, WORK)?.pop().ok_or_else(empty)?);
-        } else {
-            outputs.executions = read_lines(folder, EXECUTIONS)?;
-            outputs.results = read_lines(folder, RESULTS)?;
-            outputs.hashes = hash_all(&folder.join(FILES))?;
-        }
-        Ok(outputs)
+            work: read_one(folder, WORK)?,
+            counter: read_one(folder, COUNTER)?,
+        })
     }
 
     /// Returns the time within which a successor must take over from a node that fails silently.
@@ -120,20 +100,14 @@ impl Outputs {
 
     /// Returns the faults that were injected into nodes, with their times.
     pub(super) fn faults(&self) -> impl Iterator<Item = Injection<'_>> {
-        let is_node = |name: &str| self.run.nodes.iter().any(|node| node == name);
-        self.all_faults().filter(move |it| is_node(it.node))
-    }
-
-    /// When the tracker was killed, if it was.
-    pub(super) fn death_of(&self, tracker: &str) -> Option<Moment> {
-        let killed = |it: &Injection<'_>| it.node == tracker && it.fault == Fault::Killed;
-        self.all_faults().find(killed).map(|it| it.at)
-    }
-
-    fn all_faults(&self) -> impl Iterator<Item = Injection<'_>> {
         self.events.iter().filter_map(|record| match &record.event {
             Event::Fault { node, fault } => Some(Injection { at: record.at, node, fault: *fault }),
             _ => None,
         })
     }
+}
+
+/// Reads the only record of a file.
+fn read_one<T: DeserializeOwned>(folder: &Path, name: &str) -> Result<T, Failure> {
+    read_lines(folder, name)?.pop().ok_or_else(|| Failure::at("use", &folder.join(name), "it is empty"))
 }

@@ -87,15 +87,12 @@ pub(super) fn check_gaps(outputs: &Outputs) -> Check {
     let mut longest = Duration::ZERO;
     let mut problems = Vec::new();
     let mut polls = by_sensor(&outputs.polls);
-    let (mut beginning, mut start_up) = (Moment::default(), Duration::ZERO);
-    if outputs.run.daemons {
-        // The time that a machine needs to start all daemons has no guaranteed bound.
-        let is_start = |record: &&EventRecord| matches!(record.event, Event::Started { .. });
-        let last = outputs.events.iter().filter(is_start).take(outputs.run.nodes.len()).last();
-        (beginning, start_up) = (last.map_or(beginning, |record| record.at), START_UP);
-    }
+    // The time that a machine needs to start all daemons has no guaranteed bound.
+    let is_start = |record: &&EventRecord| matches!(record.event, Event::Started { .. });
+    let last = outputs.events.iter().filter(is_start).take(outputs.run.nodes.len()).last();
+    let beginning = last.map_or(Moment::default(), |record| record.at);
     for sensor in &outputs.run.inputs.sensors {
-        let bound = outputs.crash_bound() + sensor.interval() + start_up;
+        let bound = outputs.crash_bound() + sensor.interval() + START_UP;
         let mut before = beginning;
         let ends = polls.remove(sensor.name.as_str()).unwrap_or_default();
         let ends = ends.iter().map(|poll| (poll.poll.start, poll.poll.end));
@@ -238,8 +235,8 @@ mod tests {
     #[test]
     fn a_sensor_that_is_forgotten_is_found() {
         let mut outputs = sample();
-        outputs.polls.retain(|poll| poll.poll.start < at(6_000));
-        complains(&check_gaps(&outputs), "web is not polled from 5.9");
+        outputs.polls.retain(|poll| poll.poll.start < at(5_200));
+        complains(&check_gaps(&outputs), "web is not polled from 5.1");
         outputs.polls.clear();
         complains(&check_gaps(&outputs), "web is not polled from 0.000 s");
     }

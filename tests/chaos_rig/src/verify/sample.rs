@@ -6,8 +6,8 @@ use super::Check;
 use super::outputs::Outputs;
 use crate::clock::Moment;
 use crate::records::{
-    Change, Execution, ExecutionRecord, Hashed, Outcome, Poll, PollRecord, Reading, RefusedRecord,
-    ResultRecord, RunRecord, Section, SectionRecord, Step, TickRecord, Write,
+    Change, Done, Poll, PollRecord, Reading, RefusedRecord, RunRecord, Section, SectionRecord, Seen,
+    TickRecord, WorkRecord, Write,
 };
 use crate::schedule::Tick;
 use crate::timeline::{Event, EventRecord, Fault};
@@ -26,9 +26,6 @@ pub(super) fn complains(check: &Check, text: &str) {
 ///
 /// Node `a` leads until it is killed at 3 s, and `b` until it is cut off at 6 s. Node `c` hands
 /// over to `a` at 9 s. Then `a` is shut down, and `b` is frozen.
-///
-/// The trackers `t1` and `t3` hash one file each. Tracker `t2` is killed at 2.5 s, and `t1` takes
-/// over its file.
 pub(super) fn sample() -> Outputs {
     let inputs = serde_json::from_str(
         r#"{"timers":[{"name":"clock","every_ms":100}],
@@ -42,19 +39,15 @@ pub(super) fn sample() -> Outputs {
             sees_deaths: false,
             can_be_cut_off: true,
             nodes: ["a", "b", "c"].map(str::to_owned).into(),
-            daemons: false,
             inputs: inputs.unwrap(),
         },
-        work: None,
+        work: work(),
         events: events(),
         ticks: (1..=100).map(tick).collect(),
         polls: (0..30).chain(50..100).map(|number| poll(number, reading)).collect(),
         sections: ["a", "b", "c"].into_iter().zip(1..).map(|(node, value)| section(node, value)).collect(),
         refused: vec![refused()],
         world: vec![Change { at: at(0), sensor: "web".into(), reading }],
-        executions: executions(),
-        results: [("x", "t1", 5), ("y", "t1", 9), ("z", "t3", 7)].map(result).into(),
-        hashes: ["x", "y", "z"].map(|item| (item.to_owned(), (format!("0{item}"), 8))).into(),
         counter: 3,
         stopping: at(10_000),
     }
@@ -74,7 +67,6 @@ fn events() -> Vec<EventRecord> {
         (0, here("b")),
         (0, here("c")),
         (0, granted("a", 10)),
-        (2_500, fault("t2", Fault::Killed)),
         (3_000, fault("a", Fault::Killed)),
         (4_900, gone("a")),
         (4_900, granted("b", 20)),
@@ -121,26 +113,23 @@ fn section(node: &str, value: u64) -> SectionRecord {
     SectionRecord { section, end: at(value * 100 + 50), node: node.into(), token: 10 + value }
 }
 
-fn executions() -> Vec<ExecutionRecord> {
-    let step = |millis, tracker: &str, item: &str, token, step| {
-        let execution = Execution { item: item.into(), token, attempt: if token == 9 { 2 } else { 1 } };
-        ExecutionRecord { at: at(millis), tracker: tracker.into(), execution, step }
-    };
-    let accepted = || Step::Ended(Outcome::Accepted);
-    vec![
-        step(2_000, "t1", "x", 5, Step::Begun),
-        step(2_001, "t2", "y", 6, Step::Begun),
-        step(2_002, "t3", "z", 7, Step::Begun),
-        step(2_010, "t1", "x", 5, accepted()),
-        step(2_010, "t3", "z", 7, accepted()),
-        step(2_600, "t1", "y", 9, Step::Begun),
-        step(2_610, "t1", "y", 9, accepted()),
-    ]
-}
-
-fn result((item, tracker, token): (&str, &str, u64)) -> ResultRecord {
-    let hashed = Hashed { sha256: format!("0{item}"), bytes: 8, tracker: tracker.into(), token };
-    ResultRecord { item: item.into(), attempts: 1, abandonments: 0, hashed: Some(hashed) }
+/// One trigger, whose execution has ended and was notified.
+fn work() -> WorkRecord {
+    let done = |id: &str, state: &str| vec![Done { id: id.into(), state: state.into(), node: "a".into() }];
+    let id = "pushes@webhook.1";
+    WorkRecord {
+        triggers: done("webhook.1", "evaluated"),
+        executions: done(id, "succeeded"),
+        notifications: done(id, "sent"),
+        ends: vec![id.into()],
+        events: vec![1],
+        collections: vec![2_000, 4_000],
+        seen: Seen {
+            accepted: vec!["webhook.1".into()],
+            notified: vec![id.into()],
+            streamed: vec![(1, "a".into())],
+        },
+    }
 }
 
 fn refused() -> RefusedRecord {

@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use ha_core::Coordinator;
 use ha_core::inspect::Kind;
-use ha_core::spi::{Naming, Txn};
 use ha_core::steer::{Answer, Steering};
 
 use super::{AGES, collection, info, job};
 use crate::cases::common::COLLECTIONS;
-use crate::fixtures::{Context, HOUR, WallClock, name};
+use crate::fixtures::{Context, HOUR, WallClock};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
@@ -23,7 +22,6 @@ crate::case::cases! {
     a_resumed_job_makes_up_for_the_latest_time_unless_it_is_too_late { guarantee: "G278" }
     a_deleted_job_leaves_nothing { guarantee: "G280", needs: [COLLECTIONS] }
     a_job_in_use_is_not_deleted { guarantee: "G280" }
-    commands_are_refused_while_an_old_release_stands { guarantee: "G281" }
 }
 
 /// How long a case checks that no run begins.
@@ -169,21 +167,4 @@ async fn a_job_in_use_is_not_deleted(cx: Context) {
     operator.steer().timeout(Duration::ZERO).drain("node").await.map(drop).unwrap();
     says(operator.steer().delete_job("j").await.unwrap(), "refused", r#"node "node", which is drained"#);
     assert!(info(&operator).await.last_success.is_some());
-}
-
-async fn commands_are_refused_while_an_old_release_stands(cx: Context) {
-    let (node, old) = (cx.node("node").await, cx.session().await);
-    job(&node, AGES).next().await.unwrap().finish().await.unwrap();
-    let candidate = collection("candidates").key(name("old-1"));
-    old.apply(Txn::new().create_owned(
-        candidate,
-        r#"{"node":"old","priority":0,"preempt":false}"#,
-        Naming::Unique,
-    ))
-    .await;
-    says(node.steer().pause_job("j").await.unwrap(), "refused", r#"node "old" runs a release"#);
-    says(node.steer().run_job("j").await.unwrap(), "refused", r#"node "old" runs a release"#);
-    says(node.steer().delete_job("j").await.unwrap(), "refused", r#"in use by node "old""#);
-    let report = info(&node).await;
-    assert_eq!((report.paused, report.request), (false, None));
 }

@@ -6,15 +6,14 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::maybe_done;
-use ha_core::ErrorKind;
 use ha_core::Failure;
-use ha_core::job::{LastRun, Occurrence, Run};
+use ha_core::job::{LastRun, Occurrence};
 use ha_core::spi::Txn;
 use tokio::sync::mpsc;
 
 use super::{AGES, collection, info, job};
 use crate::fixtures::{Context, HOUR, WallClock, name};
-use crate::verbs::{Verbs, refused};
+use crate::verbs::Verbs;
 
 crate::case::cases! {
     "job";
@@ -31,16 +30,15 @@ crate::case::cases! {
 const OFTEN: Duration = Duration::from_millis(100);
 
 /// Runs the job until its second run, and returns what that learns of the first.
-async fn first_run<Fut>(cx: &Context, deadline: Duration, mut work: impl FnMut(&Run) -> Fut + Send) -> LastRun
+async fn first_run<Fut>(cx: &Context, deadline: Duration, mut work: impl FnMut() -> Fut + Send) -> LastRun
 where
-    Fut: Future<Output = Result<(), &'static str>> + Send,
+    Fut: Future<Output = Result<(), Failure>> + Send,
 {
     let node = cx.node("node").await;
-    let (job, (sender, mut before)) =
-        (job(&node, OFTEN).deadline(deadline).unwrap(), mpsc::unbounded_channel());
-    let running = job.try_run(|run| {
+    let (job, (sender, mut before)) = (job(&node, OFTEN).with_deadline(deadline), mpsc::unbounded_channel());
+    let running = job.run_with((), |(), run| {
         sender.send(run.previous().cloned()).unwrap();
-        work(run)
+        work()
     });
     let second = async {
         assert_eq!(before.recv().await.unwrap(), None);
@@ -55,20 +53,19 @@ where
 }
 
 async fn a_failure_is_recorded_and_the_job_goes_on(cx: Context) {
-    let first = first_run(&cx, AGES, |_| async { Err("the disk is full") }).await;
+    let first = first_run(&cx, AGES, || async { Err("the disk is full".into()) }).await;
     assert_eq!((first.failure.as_deref(), first.timed_out), (Some("the disk is full"), false));
 }
 
 async fn a_panic_is_recorded_as_a_failure_and_the_job_goes_on(cx: Context) {
     // Unlike `panic!`, this prints nothing.
-    let first = first_run(&cx, AGES, |_| async { std::panic::resume_unwind(Box::new("no such row")) }).await;
+    let first = first_run(&cx, AGES, || async { std::panic::resume_unwind(Box::new("no such row")) }).await;
     assert_eq!(first.failure.as_deref(), Some("panicked: no such row"));
 }
 
 async fn work_is_dropped_at_its_deadline_and_the_job_goes_on(cx: Context) {
-    refused(job(&cx.node("other").await, AGES).deadline(Duration::ZERO), ErrorKind::InvalidInput);
     let (resource, mut most_users) = (Arc::new(()), 0);
-    let hang = |_: &Run| {
+    let hang = || {
         let used = Arc::clone(&resource);
         most_users = most_users.max(Arc::strong_count(&resource) - 1);
         async move {
@@ -171,11 +168,11 @@ async fn a_node_whose_run_has_failed_leaves_the_next_ones_to_the_others(cx: Cont
         let job = job(node, Duration::from_millis(700));
         let is_sick = node.node() == "sick";
         let sender = sender.clone();
-        let run = move |_: &Run| {
+        let run = move |(), _| {
             sender.send(is_sick).unwrap();
-            std::future::ready(if is_sick { Err("connection refused") } else { Ok(()) })
+            std::future::ready(if is_sick { Err("connection refused".into()) } else { Ok(()) })
         };
-        tasks.spawn(async move { job.try_run(run).await });
+        tasks.spawn(async move { job.run_with((), run).await });
     }
     // The nodes would otherwise take turns. A late node may still find a time that is due.
     let mut healthy_in_a_row = None;

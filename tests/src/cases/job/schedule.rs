@@ -31,9 +31,9 @@ async fn each_time_is_run_once_by_one_of_the_nodes(cx: Context) {
         let node = cx.node(name).await;
         let (job, sender) = (job(&node, Duration::from_millis(100)), sender.clone());
         let running = tokio::spawn(async move {
-            job.run(|run| {
+            job.run_with((), |(), run| {
                 sender.send((run.due(), run.previous().cloned())).unwrap();
-                async {}
+                async { Ok(()) }
             })
             .await
         });
@@ -137,7 +137,7 @@ async fn a_drain_waits_for_a_run(cx: Context) {
 async fn a_shutdown_waits_for_a_run(cx: Context) {
     let (node, other) = (cx.mortal_node("node").await, cx.node("other").await);
     let (job, (begun, mut has_begun)) = (job(&node, AGES), mpsc::unbounded_channel());
-    let running = job.run(|run| {
+    let running = job.run_with((), |(), run| {
         begun.send(()).unwrap();
         let (grant, node) = (run.grant(), node.clone());
         let beyond_the_ttl = cx.ttl() * 3 / 2;
@@ -147,6 +147,7 @@ async fn a_shutdown_waits_for_a_run(cx: Context) {
             }
             tokio::time::sleep(beyond_the_ttl).await;
             assert!(grant.is_valid());
+            Ok(())
         }
     });
     let stopping = async {
@@ -161,11 +162,14 @@ async fn a_shutdown_waits_for_a_run(cx: Context) {
 async fn a_shutdown_cuts_a_run_short_before_its_deadline(cx: Context) {
     let (node, other) = (cx.node("node").await, cx.node("other").await);
     let (job, (begun, mut has_begun)) = (job(&node, AGES), mpsc::unbounded_channel());
-    let running = job.run(|run| {
+    let running = job.run_with((), |(), run| {
         begun.send(()).unwrap();
         // Work that stops because its grant is lost does not count as finished.
         let grant = run.grant();
-        async move { grant.cancellation().cancelled().await }
+        async move {
+            grant.cancellation().cancelled().await;
+            Ok(())
+        }
     });
     let stopping = async {
         has_begun.recv().await;

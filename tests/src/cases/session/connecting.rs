@@ -6,7 +6,7 @@ use std::task::{Poll, Wake, Waker};
 use std::time::Duration;
 
 use ha_core::spi::{Collection, Name, Naming, Scope, SessionId, Txn};
-use ha_core::{CoordinatorBuilder, Error, ErrorKind, Heartbeat, Ttl};
+use ha_core::{Error, ErrorKind, Heartbeat, Ttl};
 use tokio::task::JoinSet;
 
 use crate::cases::common::{CUT, DELETE, EXPIRE, REAL_THREADS, SLOW};

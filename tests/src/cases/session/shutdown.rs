@@ -72,13 +72,13 @@ async fn a_handler_can_still_lock_add_store_and_take_a_rate(cx: Context) {
     let (node, other, begun) = (cx.node("node").await, cx.node("other").await, Notify::new());
     let orders = node.work_set::<u32>("orders").unwrap().retry(Retry::default().max_failures(1));
     assert!(orders.add("order", &1).await.unwrap().is_new());
-    let handler = |_| async {
+    let handler = |(), _| async {
         let held = hold(&node, "early").await;
         begun.notify_one();
         until(&node, |health| health.closing).await;
         Ok(call_back(&node, "order", held).await?)
     };
-    shut_down_under(&cx, &node, &begun, orders.run(1, handler)).await;
+    shut_down_under(&cx, &node, &begun, orders.run_with(1, (), handler)).await;
     let order = other.work_set::<u32>("orders").unwrap().get("order").await.unwrap().unwrap();
     assert!(matches!(order.status(), Status::Done(_)), "{:?}", order.status());
     assert_eq!(other.work_set::<u32>("mails").unwrap().stats().await.unwrap().ready, 1);
@@ -88,11 +88,11 @@ async fn a_handler_can_still_lock_add_store_and_take_a_rate(cx: Context) {
 async fn so_can_the_run_of_a_job(cx: Context) {
     let (node, operator, begun) = (cx.node("node").await, cx.operator().await, Notify::new());
     let job = node.job("report", Schedule::every(HOUR).unwrap()).unwrap();
-    let runs = job.try_run(|_| async {
+    let runs = job.run_with((), |(), _| async {
         let held = hold(&node, "early").await;
         begun.notify_one();
         until(&node, |health| health.closing).await;
-        call_back(&node, "report", held).await
+        Ok(call_back(&node, "report", held).await?)
     });
     Box::pin(shut_down_under(&cx, &node, &begun, runs)).await;
     let last = operator.inspect().job("report").await.unwrap().found.unwrap().last_run.unwrap();
@@ -130,7 +130,7 @@ async fn so_can_a_handler_on_a_drained_node(cx: Context) {
     let (node, operator, begun) = (cx.node("node").await, cx.operator().await, Notify::new());
     let orders = node.work_set::<u32>("orders").unwrap().retry(Retry::default().max_failures(1));
     assert!(orders.add("order", &1).await.unwrap().is_new());
-    let runner = orders.run(1, |_| async {
+    let runner = orders.run_with(1, (), |(), _| async {
         let held = hold(&node, "early").await;
         begun.notify_one();
         until(&node, |health| health.drained).await;
@@ -174,7 +174,7 @@ async fn a_handler_that_waits_for_a_lock_to_the_end_costs_its_item_nothing(cx: C
     let _busy = hold(&other, "account").await;
     let orders = node.work_set::<u32>("orders").unwrap().retry(Retry::default().max_failures(1));
     assert!(orders.add("order", &1).await.unwrap().is_new());
-    let runner = orders.run(1, |_| async {
+    let runner = orders.run_with(1, (), |(), _| async {
         begun.notify_one();
         drop(node.mutex("account")?.acquire().await?);
         Ok::<(), Failure>(())
@@ -246,7 +246,7 @@ async fn the_closed_of_run_comes_after_the_result_of_a_handler_is_stored(cx: Con
         let (node, begun) = (cx.node(recipe).await, Notify::new());
         let orders = node.work_set::<u32>("orders").unwrap();
         assert!(orders.add(recipe, &1).await.unwrap().is_new());
-        let worker = orders.run(1, |_| async {
+        let worker = orders.run_with(1, (), |(), _| async {
             let held = hold(&node, "early").await;
             begun.notify_one();
             node.shutting_down().await;

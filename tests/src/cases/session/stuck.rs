@@ -53,10 +53,12 @@ impl Endless {
     async fn as_item_and_job(&self, node: &Coordinator, deadline: Duration) {
         let items = node.work_set::<u32>("items").unwrap().deadline(deadline);
         assert!(items.add("one", &1).await.unwrap().is_new());
-        let job = node.job("report", Schedule::every(HOUR).unwrap()).unwrap().deadline(deadline).unwrap();
+        let job = node.job("report", Schedule::every(HOUR).unwrap()).unwrap().with_deadline(deadline);
         let (handler, run) = (self.clone(), self.clone());
-        tokio::spawn(async move { items.run(1, |it| handler.work::<Result<(), Failure>>(it.grant())).await });
-        tokio::spawn(async move { job.run(move |it| run.work(it.grant())).await });
+        tokio::spawn(async move {
+            items.run_with(1, (), |(), it| handler.work::<Result<(), Failure>>(it.grant())).await
+        });
+        tokio::spawn(async move { job.run_with((), move |(), it| run.work(it.grant())).await });
     }
 }
 

@@ -135,7 +135,7 @@ async fn the_item_of_a_dead_worker_does_not_starve_behind_refills(cx: Context) {
     add(own, 40).await;
     thread.stop();
     // Each handler adds an item, so the backlog never ends.
-    let runner = own.run(1, |attempt| async move {
+    let runner = own.run_with(1, (), |(), attempt| async move {
         has_run.send_modify(|has_run| *has_run |= attempt.id() == "suspect");
         tokio::time::sleep(Duration::from_millis(10)).await;
         Ok(own.add(&format!("after-{}-{}", attempt.token(), attempt.item()), attempt.item()).await?.is_new())
@@ -148,7 +148,7 @@ async fn a_handler_that_panics_or_calls_back_in_a_shutdown_harms_no_prefetched_i
     let (own, watched) = (&work(&node).retry(Retry::default().max_failures(1)).prefetch(4), work(&producer));
     add(&watched, 5).await;
     let (begun, may_end) = (&watch::Sender::new(Vec::new()), &watch::Sender::new(false));
-    let runner = own.run(1, |attempt| async move {
+    let runner = own.run_with(1, (), |(), attempt| async move {
         begun.send_modify(|ids| ids.push(attempt.id().to_owned()));
         if begun.borrow().len() == 1 {
             panic_quietly();
@@ -225,7 +225,7 @@ async fn a_death_counts_against_a_prefetched_item_only_from_its_next_attempt_on(
     for name in ["first", "second"] {
         let ((dying, thread), begun) = (cx.dying_node(name).await, watch::Sender::new(None));
         let doomed = work(&dying).prefetch(9);
-        let mut runner = Box::pin(doomed.run(1, |attempt| {
+        let mut runner = Box::pin(doomed.run_with(1, (), |(), attempt| {
             begun.send_replace(Some((attempt.id().to_owned(), attempt.number())));
             std::future::pending::<Result<(), Failure>>()
         }));
@@ -238,7 +238,7 @@ async fn a_death_counts_against_a_prefetched_item_only_from_its_next_attempt_on(
         thread.stop();
     }
     let survivor = work(&producer);
-    beside(survivor.run(1, |_| async { Ok(()) }), async {
+    beside(survivor.run_with(1, (), |(), _| async { Ok(()) }), async {
         assert_eq!(drained(&cx, &survivor).await, [0, 0, 3, 0]);
     })
     .await;

@@ -35,7 +35,7 @@ impl<'a> Handlers<'a> {
     /// Spawns a runner. This compiles only if the future of `run` is `Send`.
     pub(super) fn spawn(&self, work: WorkSet<u32>, concurrency: usize) -> Runner {
         let sender = self.sender.clone();
-        let handler = move |attempt| {
+        let handler = move |(), attempt| {
             let (result, ended) = oneshot::channel();
             drop(sender.send(Handler { attempt, result }));
             async move {
@@ -43,7 +43,7 @@ impl<'a> Handlers<'a> {
                 result
             }
         };
-        tokio::spawn(async move { work.run(concurrency, handler).await })
+        tokio::spawn(async move { work.run_with(concurrency, (), handler).await })
     }
 
     /// Waits for the next handler.

@@ -44,7 +44,7 @@ fn again<T>(delay: Duration) -> Result<T, Failure> {
 
 /// Spawns a runner that postpones each item by `delay`.
 fn spawn_tracker(work: WorkSet<u32>, delay: Duration) -> Runner {
-    tokio::spawn(async move { work.run(10, |_| async { again::<()>(delay) }).await })
+    tokio::spawn(async move { work.run_with(10, (), |(), _| async { again::<()>(delay) }).await })
 }
 
 /// How many items each node keeps, according to the items themselves. A backend without
@@ -217,7 +217,7 @@ async fn a_deadline_applies_to_each_poll_and_not_between_them(cx: Context) {
     let (node, deadline) = (cx.node("node").await, cx.ttl() / 2);
     let work = work(&node).keep(1).deadline(deadline).retry(Retry::default().max_failures(1));
     add(&work, 1).await;
-    let runner = work.run::<_, _, ()>(1, |attempt| async move {
+    let runner = work.run_with::<_, _, _, ()>(1, (), |(), attempt| async move {
         match attempt.number() {
             1 | 2 => again(SOON),
             3 => again(deadline * 3 / 2),
@@ -256,7 +256,7 @@ async fn a_worker_whose_handlers_hang_gives_its_due_items_back(cx: Context) {
 async fn keeping_is_refused_where_each_death_has_to_count(cx: Context) {
     let node = cx.node("node").await;
     let work = work(&node).keep(1).retry(Retry::default().max_abandons(1));
-    refused(work.run(1, |_| async { Ok(()) }).await, ErrorKind::InvalidInput);
+    refused(work.run_with(1, (), |(), _| async { Ok(()) }).await, ErrorKind::InvalidInput);
     refused(work.stream(1).next().await, ErrorKind::InvalidInput);
 }
 
@@ -268,7 +268,7 @@ async fn deaths_count_only_against_the_item_that_causes_them(cx: Context) {
         let ((dying, thread), is_fatal) = (cx.dying_node(name).await, &watch::Sender::new(false));
         let doomed = work(&dying).retry(retry).keep(9);
         // The first item turns fatal while it is kept.
-        let mut runner = Box::pin(doomed.run::<_, _, ()>(4, |attempt| async move {
+        let mut runner = Box::pin(doomed.run_with::<_, _, _, ()>(4, (), |(), attempt| async move {
             if attempt.id() == FIRST && attempt.number() > 1 {
                 is_fatal.send_replace(true);
                 std::future::pending::<()>().await;
@@ -282,7 +282,7 @@ async fn deaths_count_only_against_the_item_that_causes_them(cx: Context) {
         std::mem::forget(runner);
         thread.stop();
     }
-    let runner = watched.run(1, |_| async { Ok(()) });
+    let runner = watched.run_with(1, (), |(), _| async { Ok(()) });
     beside(runner, async { assert_eq!(drained(&cx, &watched).await, [0, 0, 3, 1]) }).await;
     for (id, deaths) in [(FIRST, 2), ("i-00001", 0), ("i-00002", 0), ("i-00003", 0)] {
         assert_eq!(seen(&watched, id).await.abandonments(), deaths, "{id}");
@@ -310,7 +310,7 @@ async fn only_consecutive_failures_count_if_that_is_chosen(cx: Context) {
         let (work, id) = (work(&node).keep(keep).retry(retry), format!("{keep}-{only}"));
         assert!(work.add(&id, &0).await.unwrap().is_new());
         assert!(take(&work).await.fail("down").await.unwrap().is_applied());
-        let runner = work.run::<_, _, ()>(1, |attempt| async move {
+        let runner = work.run_with::<_, _, _, ()>(1, (), |(), attempt| async move {
             if [4, 7, 8].contains(&attempt.number()) { Err("down".into()) } else { again(SOON) }
         });
         beside(runner, async { assert_eq!(ended(&cx, &work, &id).await, Status::Dead("down".into())) }).await;

@@ -48,7 +48,8 @@ crate::case::cases! {
     keys_have_to_be_enabled_before_the_first_item { guarantee: "G350" }
     a_process_that_has_joined_earlier_notices_the_keys { guarantee: "G350" }
     a_former_worker_adds_to_a_work_set_that_has_lost_its_keys { guarantee: "G350", needs: [EXPIRE] }
-    the_items_of_a_release_without_keys_are_taken_over { guarantee: "G353" }
+    an_item_that_is_added_while_keys_are_enabled_is_taken_over { guarantee: "G353" }
+    a_stray_item_whose_id_is_taken_is_a_repetition_or_a_dead_letter { guarantee: "G353" }
 }
 
 /// The handle of the work-set on `node`, with keys.
@@ -99,7 +100,7 @@ async fn the_items_of_a_key_run_one_at_a_time_and_in_order_on_all_nodes(cx: Cont
     let handles = join_all(nodes.iter().map(keyed)).await;
     let steps = &Mutex::new(BTreeMap::<String, Vec<u32>>::new());
     let runners = handles.iter().map(|work| {
-        Box::pin(work.run(4, move |attempt| async move {
+        Box::pin(work.run_with(4, (), move |(), attempt| async move {
             let key = attempt.key().unwrap();
             let note = |step| steps.lock().unwrap().entry(key.to_owned()).or_default().push(step);
             note(2 * attempt.item());
@@ -184,7 +185,7 @@ async fn a_handler_that_panics_or_calls_back_in_a_shutdown_keeps_the_order(cx: C
     let (own, other) = (&keyed(&node).await, work(&other));
     add(&other, ["a1", "a2"]).await;
     let (has_begun, shutting_down) = (&tokio::sync::Notify::new(), || node.shutting_down());
-    let runner = own.run::<_, _, ()>(2, |_| async move {
+    let runner = own.run_with::<_, _, _, ()>(2, (), |(), _| async move {
         has_begun.notify_one();
         shutting_down().await;
         add(own, ["a3"]).await;
@@ -400,7 +401,7 @@ async fn skipped_dead_letters_share_their_requests(cx: Context) {
     let items = (0..600).map(|at| Item::new(at.to_string(), at).key((at % 100).to_string()));
     assert!(work.add_all(items).await.unwrap().iter().all(Added::is_new));
     let before = requests.commits();
-    let runner = work.run(100, |_| async { Err::<(), _>(Failure::permanent("never")) });
+    let runner = work.run_with(100, (), |(), _| async { Err::<(), _>(Failure::permanent("never")) });
     beside(runner, async { drop(cx.within("every item ends", 120, work.wait_drained()).await) }).await;
     assert!(requests.commits() - before < 400, "it took {} requests", requests.commits() - before);
 }
@@ -478,12 +479,31 @@ async fn a_former_worker_adds_to_a_work_set_that_has_lost_its_keys(cx: Context) 
     assert_eq!(take(&work).await.id(), "plain");
 }
 
-async fn the_items_of_a_release_without_keys_are_taken_over(cx: Context) {
+async fn an_item_that_is_added_while_keys_are_enabled_is_taken_over(cx: Context) {
+    let producer = cx.node("producer").await;
+    let (operator, requests) = counted_node(&cx, "operator").await;
+    let gate = requests.hold_commits().await;
+    let adding = async {
+        cx.until("the operator has found no items", 20, async || requests.is_committing()).await;
+        assert!(work(&producer).add("stray", &1).await.unwrap().is_new());
+        drop(gate);
+    };
+    tokio::join!(keyed(&operator), adding);
+    assert_eq!(part(&cx, "item").await.len(), 1, "the item is not among those without keys");
+
+    let worker = cx.node("worker").await;
+    let work = work(&worker);
+    assert!(next(&cx, &work, "stray").await.complete(&()).await.unwrap().is_applied());
+    assert_eq!(part(&cx, "item").await.len(), 0);
+    cx.until("the counts are exact", 20, async || counts(&work).await == [0, 0, 1, 0]).await;
+}
+
+async fn a_stray_item_whose_id_is_taken_is_a_repetition_or_a_dead_letter(cx: Context) {
     let (node, store) = (cx.node("node").await, cx.session().await);
     let work = keyed(&node).await;
     add(&work, ["a1", "a2"]).await;
     let first = take(&work).await;
-    // Such a process writes what a work-set without keys has.
+    // A stray is stored like an item of a work-set without keys.
     let plain = node.work_set::<u32>("plain").unwrap();
     plain.add_all([Item::new("stray", 1), Item::new("a1", 0), Item::new("a2", 7)]).await.unwrap();
     let mut txn = Txn::new();

@@ -40,7 +40,7 @@ async fn all_workers_together_run_no_more_items_than_the_limit(cx: Context) {
     for node in &nodes {
         let (work, running, most) = (work(node), Arc::clone(&running), Arc::clone(&most));
         tokio::spawn(async move {
-            let handler = |_| async {
+            let handler = |(), _| async {
                 most.fetch_max(running.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
                 // The first handlers wait until the whole limit is in use.
                 while most.load(Ordering::SeqCst) < 3 {
@@ -49,7 +49,7 @@ async fn all_workers_together_run_no_more_items_than_the_limit(cx: Context) {
                 tokio::time::sleep(Duration::from_millis(20)).await;
                 Ok(running.fetch_sub(1, Ordering::SeqCst))
             };
-            work.run(2, handler).await
+            work.run_with(2, (), handler).await
         });
     }
     add(&producer, 18).await;

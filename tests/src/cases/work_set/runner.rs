@@ -68,7 +68,7 @@ async fn an_item_ends_as_its_handler_does_and_a_failed_one_does_not_spin(cx: Con
     let ids = ["error", "panic", "early-panic", "never", "in-a-while", "at-a-time", "huge", "fine"];
     work.add_all(ids.map(|id| Item::new(id, 0))).await.unwrap();
     let calls = AtomicU32::new(0);
-    let runner = work.run(2, |attempt| {
+    let runner = work.run_with(2, (), |(), attempt| {
         calls.fetch_add(1, Ordering::SeqCst);
         act_by_id(attempt)
     });
@@ -161,7 +161,7 @@ async fn completions_that_come_together_share_a_request(cx: Context) {
     let (working, producing) = (work(&node), work(&producer));
     add(&producing, 60).await;
     let gate = watch::Sender::new(false);
-    let runner = working.run(60, |_| {
+    let runner = working.run_with(60, (), |(), _| {
         let mut gate = gate.subscribe();
         async move { Ok(gate.changed().await?) }
     });
@@ -279,7 +279,7 @@ async fn a_panic_of_a_conversion_or_a_destructor_fails_its_item_alone(cx: Contex
     let steps = ["decode", "encode", "display", "drop", "drop when cancelled", "none"];
     producer.add_all(steps.map(|step| Item::new(step, step))).await.unwrap();
     let fragile = node.work_set::<Fragile>(NAME).unwrap().retry(Retry::default().max_failures(1));
-    let runner = fragile.run(6, |attempt| {
+    let runner = fragile.run_with(6, (), |(), attempt| {
         let (item, begun) = (attempt.into_item(), &begun);
         async move {
             if item.0 == "drop when cancelled" {
@@ -341,7 +341,7 @@ async fn a_dropped_runner_gives_its_items_back_after_their_handlers(cx: Context)
     let work = work(&node);
     add(&work, 3).await;
     let (were_valid, calls) = (Mutex::default(), AtomicU32::new(0));
-    let runner = work.run(5, |attempt| {
+    let runner = work.run_with(5, (), |(), attempt| {
         calls.fetch_add(1, Ordering::SeqCst);
         let witness = Witness { attempt, were_valid: &were_valid };
         async move {
@@ -413,7 +413,7 @@ async fn a_runner_claims_less_while_results_wait_and_a_shutdown_stores_all(cx: C
     add(&producing, 400).await;
     // Few of these completions fit into a request.
     let next = || (0..25).map(|at| Item::new(format!("next-{at}"), 0).after(HOUR));
-    let runner = working.run(CONCURRENCY, |attempt| async move {
+    let runner = working.run_with(CONCURRENCY, (), |(), attempt| async move {
         attempt.add_on_completion(next())?;
         finished.send_modify(|count| *count += 1);
         Ok(())

@@ -79,7 +79,9 @@ async fn workers_that_fail_alike_are_not_held_back(cx: Context) {
     let nodes = [cx.node("a").await, cx.node("b").await];
     let _runners = nodes.each_ref().map(|node| {
         let work = work(node).retry(Retry::default().max_failures(1));
-        tokio::spawn(async move { work.run(4, async |_| Err::<(), _>(Failure::from("down"))).await })
+        tokio::spawn(
+            async move { work.run_with(4, (), async |(), _| Err::<(), _>(Failure::from("down"))).await },
+        )
     });
     add(&work(&nodes[0]), ITEMS).await;
     assert_eq!(drained(&cx, &work(&nodes[0])).await, [0, 0, 0, ITEMS.into()]);

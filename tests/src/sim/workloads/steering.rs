@@ -163,7 +163,7 @@ impl Participant {
 
     /// Lets a runner make the claims for a while. A drain has to wait for its handlers.
     async fn run_handlers(&self, work: &WorkSet<u8>) -> Result<(), Error> {
-        let handler = |attempt: Attempt<u8>| async move {
+        let handler = |(), attempt: Attempt<u8>| async move {
             self.has_claimed(&attempt);
             self.was_granted(&attempt);
             self.sleep_up_to(1_500).await;
@@ -172,7 +172,7 @@ impl Participant {
         };
         tokio::select! {
             biased;
-            ended = Box::pin(work.run(2, handler)) => ended,
+            ended = Box::pin(work.run_with(2, (), handler)) => ended,
             () = self.sleep_up_to(6_000) => Ok(()),
         }
     }

@@ -49,11 +49,11 @@ impl Burst {
         match process.index {
             _ if option >= 4 => {}
             0 | 1 => cluster.spawn(process, async move {
-                let handle = |attempt: Attempt<u64>| {
+                let handle = |(), attempt: Attempt<u64>| {
                     burst.begin(&world, &attempt, CONCURRENCY + prefetch + WorkSet::<u64>::UNSTORED_RESULTS);
                     std::future::ready(result_of(&attempt, has_successors))
                 };
-                work.run(CONCURRENCY, handle).await.unwrap_or_default();
+                work.run_with(CONCURRENCY, (), handle).await.unwrap_or_default();
             }),
             2 => cluster.spawn(process, async move {
                 let pause = world.world.draw(|random| random.below(40_000));

@@ -118,7 +118,8 @@ impl Node {
         loop {
             let cancel =
                 if self.cluster.is_healed() { Cancel::Never } else { Cancel::After(self.up_to(30_000)) };
-            let runner = self.orders.run(self.cluster.plan.callers, |attempt| self.handle(attempt));
+            let runner =
+                self.orders.run_with(self.cluster.plan.callers, (), |(), attempt| self.handle(attempt));
             if run_or_drop(&self.cluster, cancel, runner).await.is_some() {
                 return;
             }

@@ -175,18 +175,19 @@ impl Node {
 
     async fn run_job(self) -> Result<(), Error> {
         let job =
-            self.coordinator.job("report", Schedule::every(Duration::from_secs(2))?)?.deadline(DEADLINE)?;
-        job.try_run(|run| self.guarded("run", run.grant(), Some(DEADLINE), self.work(run.grant()))).await
+            self.coordinator.job("report", Schedule::every(Duration::from_secs(2))?)?.with_deadline(DEADLINE);
+        let work = |grant: Grant| self.guarded("run", grant.clone(), Some(DEADLINE), self.work(grant));
+        job.run_with((), |(), run| futures_util::TryFutureExt::err_into(work(run.grant()))).await
     }
 
     async fn handle_items(self) -> Result<(), Error> {
         let retry = Retry::default().max_failures(3).backoff(Duration::from_millis(100));
         let items = self.coordinator.work_set::<Value>("items")?.retry(retry).deadline(DEADLINE);
-        let handler = |attempt: Attempt<Value>| {
+        let handler = |(), attempt: Attempt<Value>| {
             let work = self.guarded("handler", attempt.grant(), Some(DEADLINE), self.work(attempt.grant()));
             async move { work.await.map(|()| Value).map_err(Failure::from) }
         };
-        items.run(2, handler).await
+        items.run_with(2, (), handler).await
     }
 
     async fn add_items(self) -> Result<(), Error> {

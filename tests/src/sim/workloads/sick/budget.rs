@@ -42,7 +42,7 @@ impl Node {
             return std::future::pending().await;
         }
         self.sleep_until(Scene::SICK_AT).await;
-        node.work_set::<u8>(ITEMS)?.run(1, |_| self.attempt(Duration::from_millis(500))).await
+        node.work_set::<u8>(ITEMS)?.run_with(1, (), |(), _| self.attempt(Duration::from_millis(500))).await
     }
 
     /// Runs three loops of a program that takes a lock, and counts the items that are done meanwhile.

@@ -56,7 +56,7 @@ impl Node {
 
     pub(super) async fn handle_items(&self, node: &Coordinator) -> Result<(), Error> {
         let concurrency = if self.scene().recipe == Recipe::Trackers { 8 } else { 2 };
-        self.work_set(node)?.run(concurrency, |attempt| self.handle(attempt)).await
+        self.work_set(node)?.run_with(concurrency, (), |(), attempt| self.handle(attempt)).await
     }
 
     async fn handle(&self, item: Attempt<u8>) -> Result<(), Failure> {

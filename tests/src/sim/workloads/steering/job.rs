@@ -14,10 +14,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use ha_core::job::{Job, Run, Schedule};
+use ha_core::job::{Job, Occurrence, Run, Schedule};
 use ha_core::spi::Collection;
 use ha_core::steer::{Answer, Steering};
-use ha_core::{Error, Timestamp, Token};
+use ha_core::{Error, Grant, Timestamp, Token};
 
 use super::Participant;
 use crate::sim::counters::Counter;
@@ -57,17 +57,17 @@ impl Participant {
             return Box::pin(self.hang_in_runs()).await;
         }
         let run = self.job(SERVICE)?.next().await?;
-        self.check_time(&run);
+        self.check_time(run.due(), run.requested_by());
         self.carry_out(SERVICE, run).await
     }
 
     /// Runs the job for a while with work that never ends.
     async fn hang_in_runs(&self) -> Result<(), Error> {
         let world = &self.cluster.world;
-        let job = self.job(SERVICE)?.deadline(DEADLINE)?;
-        let hang = |run: &Run| {
-            self.check_time(run);
-            self.on_begun(SERVICE, run);
+        let job = self.job(SERVICE)?.with_deadline(DEADLINE);
+        let hang = |(), run: Occurrence| {
+            self.check_time(run.due(), run.requested_by());
+            self.on_begun(SERVICE, &run, run.requested_by());
             let since = world.now();
             async move {
                 // Two sleeps give a node that was frozen some time after it resumes.
@@ -75,19 +75,19 @@ impl Participant {
                     world.sleep(2 * DEADLINE).await;
                 }
                 self.forbid(true, format_args!("O11: work from {since} has outlived its deadline"));
-                Ok::<_, Error>(())
+                Ok(())
             }
         };
         tokio::select! {
             biased;
-            ended = job.try_run(hang) => ended,
+            ended = job.run_with((), hang) => ended,
             () = self.sleep_up_to(8_000) => Ok(()),
         }
     }
 
-    fn check_time(&self, run: &Run) {
-        let is_new = self.note(SERVICE, |job| job.times.insert(run.due()));
-        self.forbid(!is_new && run.requested_by().is_none(), format_args!("O5: {:?} ran twice", run.due()));
+    fn check_time(&self, due: Timestamp, requested_by: Option<&str>) {
+        let is_new = self.note(SERVICE, |job| job.times.insert(due));
+        self.forbid(!is_new && requested_by.is_none(), format_args!("O5: {due:?} ran twice"));
     }
 
     pub(super) async fn serve_crontab(self) {
@@ -103,10 +103,10 @@ impl Participant {
         }
     }
 
-    fn on_begun(&self, name: &'static str, run: &Run) {
+    fn on_begun(&self, name: &'static str, run: &Grant, requested_by: Option<&str>) {
         self.cluster.counters.add(Counter::JobRun);
         self.was_granted(run);
-        if run.requested_by().is_some() {
+        if requested_by.is_some() {
             let left = self.note(name, |job| {
                 job.requests -= 1;
                 job.requests
@@ -119,7 +119,7 @@ impl Participant {
     }
 
     async fn carry_out(&self, name: &'static str, run: Run) -> Result<(), Error> {
-        self.on_begun(name, &run);
+        self.on_begun(name, &run, run.requested_by());
         self.check_run(name, &run)?;
         self.sleep_up_to(1_000).await;
         self.check_run(name, &run)?;

@@ -132,7 +132,7 @@ impl Node {
                 self.spawn(self.clone().poll_by_hand(claims.next().await?));
             }
         }
-        let runner = self.work.run(handlers, |attempt| {
+        let runner = self.work.run_with(handlers, (), |(), attempt| {
             self.referee.begin(&self.process, attempt.id(), attempt.grant());
             async {
                 match self.poll().await {

@@ -179,7 +179,9 @@ impl Node {
         loop {
             let cancel =
                 if self.cluster.is_healed() { Cancel::Never } else { Cancel::After(self.up_to(30_000)) };
-            let runner = self.mails.run(self.cluster.plan.callers, |attempt| self.handle(MAILS, &attempt));
+            let runner = self
+                .mails
+                .run_with(self.cluster.plan.callers, (), |(), attempt| self.handle(MAILS, &attempt));
             if let Some(end) = run_or_drop(&self.cluster, cancel, runner).await {
                 let is_asked = end.is_ok() && self.process.stop.is_cancelled();
                 return self.referee.require(is_asked, format_args!("Q12: a runner has ended with {end:?}"));
@@ -385,7 +387,7 @@ impl Node {
     }
 
     async fn run_scratch(&self) {
-        let runner = self.scratch.run(2, |attempt| self.handle(SCRATCH, &attempt));
+        let runner = self.scratch.run_with(2, (), |(), attempt| self.handle(SCRATCH, &attempt));
         run_or_drop(&self.cluster, Cancel::After(self.up_to(600)), runner).await;
     }
 

@@ -326,7 +326,12 @@ impl Client {
     }
 
     /// Reads from an old primary, which does not know that it has been replaced.
-    async fn ask(&self, old_primary: &Snapshot, collection: &Collection, page: &Page) -> Result<Listing, Error> {
+    async fn ask(
+        &self,
+        old_primary: &Snapshot,
+        collection: &Collection,
+        page: &Page,
+    ) -> Result<Listing, Error> {
         let network = &self.wire.network;
         self.wire.server.world.sleep(network.delay() + network.delay()).await;
         if old_primary.revision().as_u64() < self.seen.load(Ordering::Relaxed) {
