@@ -105,7 +105,8 @@ fn parse(manifest: &str) -> Result<Table, Failure> {
 /// release itself. Before 1.91 it has no build directory, and compiles everything.
 pub(crate) fn build(workspace: &Workspace) -> Result<PathBuf, Failure> {
     let folder = workspace.target().join("released").join(RELEASE);
-    let (target, programs) = (folder.join("target"), folder.join("target/debug"));
+    let target = folder.join("target");
+    let programs = target.join("debug");
     // A commit never changes, so its programs stay valid, even in a copy of `folder`.
     if ["platform", "hactl"].iter().all(|name| programs.join(name).is_file()) {
         println!("{RELEASE} is built: {}", programs.display());
@@ -125,7 +126,8 @@ pub(crate) fn build(workspace: &Workspace) -> Result<PathBuf, Failure> {
     Ok(programs)
 }
 
-/// Extracts the whole tree of the release, which can share the current target directory, and returns the root.
+/// Extracts the whole tree of the release, and returns its root. It can share the current target
+/// directory.
 pub(crate) fn sources(workspace: &Workspace) -> Result<PathBuf, Failure> {
     let folder = workspace.target().join("released").join(RELEASE);
     extract(workspace, &folder, &[])?;
