@@ -159,9 +159,9 @@ async fn a_client_that_freezes_while_it_sends_or_reads_holds_no_lock() {
     );
     let generation = other.renew().await.unwrap().lineage.generation();
     let call = format!(
-        "call ha.commit(row(ha.place('faults'), null, {generation}, 0, 1, 1, 1, '{{}}'), 0, array[{place}], \
-         '{{1}}', '{{0}}', '{{f}}', '{{0}}', '{{1}}', '{{}}', '{{}}', '{{}}', '{{}}', '{{}}', '{{}}', \
-         array[{place}], '{{n}}', '{{\"\"}}', '{{0}}', '{{0}}', '{{300}}', null, null)\0"
+        "call ha.commit_batch(row(ha.place('faults'), null, {generation}, 0, 1, 1, 1, '{{}}'), 0, array[{place}], \
+         array[row(array[row(null, false, false, null)::ha.txn], '{{}}', \
+         array[row(1, 'name', {place}, '', 0, 0, 300)::ha.page], null, null)::ha.round], true, null)\0"
     );
     let message = |body: &[u8]| [&u32::try_from(body.len() + 4).unwrap().to_be_bytes(), body].concat();
     let whole = [message(b"\0\x03\0\0user\0app\0\0"), b"Q".to_vec(), message(call.as_bytes())].concat();
