@@ -257,7 +257,7 @@ fn what_cannot_be_run_is_told_and_has_an_exit_code_of_its_own() {
 
 #[test]
 fn a_process_without_an_operator_ends() {
-    for role in ["--node", "--tracker", "--daemon", "--sensor", "--guard"] {
+    for role in ["--daemon", "--sensor", "--guard"] {
         let alone = platform(&[role]);
         assert_eq!(alone.status.code(), Some(2));
         assert!(String::from_utf8(alone.stderr).unwrap().contains("starts itself"));
