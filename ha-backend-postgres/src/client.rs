@@ -23,12 +23,12 @@ use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{AsyncMessage, Client, NoTls, Row, Statement};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::config::{Endpoint, PostgresConfig, SslMode, Tls};
+use crate::config::{Endpoint, PostgresConfig, SslMode};
 use crate::error::{malformed, translate, translate_login};
 use crate::parameters::Password;
 use crate::passfile;
 use crate::search::{Attempt, first_success};
-use crate::tls::{Handshake, Reloading};
+use crate::tls::{Handshake, NoProvider, Reloading};
 use crate::wire::Argument;
 
 const VERSION_MIN: i32 = 150_000;
@@ -122,18 +122,8 @@ impl Servers {
             |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
         let is_far =
             |endpoint: &Endpoint| matches!(endpoint, Endpoint::Tcp { address, .. } if !is_near(address));
-        let Tls { mode, is_chosen, .. } = self.config.tls;
-        if self.config.endpoints.iter().any(is_far) {
-            if mode == SslMode::Prefer && !ha_core::tls::IS_AVAILABLE {
-                log::warn!(
-                    "this build has no TLS, so it connects to PostgreSQL in plain text; turn on the feature \
-                     `tls`, or write sslmode=disable in the url"
-                );
-            } else if !is_chosen {
-                log::warn!(
-                    "the identity of the PostgreSQL server is not verified; choose an sslmode in the url"
-                );
-            }
+        if !self.config.tls.is_chosen && self.config.endpoints.iter().any(is_far) {
+            log::warn!("the identity of the PostgreSQL server is not verified; choose an sslmode in the url");
         }
         if !self.config.ignored.is_empty() {
             let options = self.config.ignored.join(", ");
@@ -159,7 +149,6 @@ impl Dialer {
     /// Fails if the files of TLS cannot be used.
     pub(crate) fn new(servers: Arc<Servers>, runtime: Arc<dyn Runtime>) -> Result<Self, Error> {
         let PostgresConfig { tls, endpoints, .. } = &servers.config;
-        // Like libpq, a build without TLS connects in plain text unless the URL demands TLS.
         let is_optional = matches!(tls.mode, SslMode::Allow | SslMode::Prefer);
         let is_plain = tls.mode == SslMode::Disable
             || (is_optional && !ha_core::tls::IS_AVAILABLE)
@@ -316,6 +305,9 @@ impl Dialer {
                 let made = if let Some(client) = &self.tls {
                     let handshake = Handshake { client: Arc::clone(client), host: host.clone(), has_begun };
                     let made = startup.ssl_mode(offer).connect_raw(stream, handshake);
+                    made.await.map(|made| self.drive(endpoint, made))
+                } else if offer == Offer::Prefer && !address.ip().is_loopback() {
+                    let made = startup.ssl_mode(offer).connect_raw(stream, NoProvider);
                     made.await.map(|made| self.drive(endpoint, made))
                 } else {
                     startup.connect_raw(stream, NoTls).await.map(|made| self.drive(endpoint, made))

@@ -122,6 +122,7 @@ fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
 fn of_client(text: &str) -> (ErrorKind, String) {
     let advice = [
         ("password missing", "the server asks for one; add it to the url, or to PGPASSWORD or ~/.pgpass"),
+        ("this build has none", "turn on the feature `tls`, or accept plain text with sslmode=disable"),
         ("does not support TLS", "turn `ssl` on in the server, or choose another sslmode"),
         (
             "certificate: Revoked",

@@ -88,10 +88,3 @@ mod wire;
 pub use backend::PostgresBackend;
 pub use config::PostgresConfig;
 pub use examine::Examination;
-
-// The other backends refuse a URL that needs TLS. Here the default URL would lose it unnoticed.
-const _: () = assert!(
-    ha_core::tls::IS_AVAILABLE || cfg!(feature = "plain-text"),
-    "ha-backend-postgres has no TLS without its default features; turn on its feature `tls`, `tls-ring` or \
-     `tls-own-provider`, or accept connections in plain text with `plain-text`"
-);

@@ -1,5 +1,6 @@
 //! The TLS of the toolkit, in the form that the client asks for.
 
+use std::future::{Ready, ready};
 use std::io;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,6 +33,9 @@ pub(crate) struct Handshake {
     pub(crate) has_begun: Arc<AtomicBool>,
 }
 
+/// The handshake of a build without TLS. It fails, so a server that offers TLS gets no plain text.
+pub(crate) struct NoProvider;
+
 pub(crate) struct Encrypted(TlsStream);
 
 impl Reloading {
@@ -57,6 +61,16 @@ impl TlsConnect<TcpStream> for Handshake {
     fn connect(self, stream: TcpStream) -> Self::Future {
         self.has_begun.store(true, Ordering::Relaxed);
         Box::pin(async move { self.client.current().connect(&self.host, stream).await.map(Encrypted) })
+    }
+}
+
+impl TlsConnect<TcpStream> for NoProvider {
+    type Stream = Encrypted;
+    type Error = io::Error;
+    type Future = Ready<io::Result<Encrypted>>;
+
+    fn connect(self, _: TcpStream) -> Self::Future {
+        ready(Err(io::Error::other("the server offers TLS, but this build has none")))
     }
 }
 

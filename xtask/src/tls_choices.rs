@@ -3,6 +3,7 @@
 //! The workspace's tests cannot check this, because cargo unifies the features of its members.
 
 use std::fs;
+use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -53,7 +54,6 @@ features = ["etcd-lite", "mysql-lite", "postgres-lite", "redis-lite", "zk-lite"]
 
 pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     BACKENDS.iter().try_for_each(|store| has_tls_by_default(workspace, store))?;
-    postgres_needs_a_choice(workspace)?;
     etcd_client_chooses_no_provider(workspace)?;
     let folder = workspace.target().join("tls-choices");
     write_service(workspace, &folder).map_err(Failure::because("write the service"))?;
@@ -83,7 +83,10 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
         command::run(&mut cargo(&["build"]))?;
         command::run(&mut service(&plain))?;
         match feature {
-            "none" => refuses(&mut service(&encrypted), "this build has no TLS")?,
+            "none" => {
+                refuses(&mut service(&encrypted), "this build has no TLS")?;
+                refuses(&mut service(&postgres_that_offers_tls()?), "but this build has none")?;
+            }
             _ => command::run(&mut service(&encrypted))?,
         }
     }
@@ -99,11 +102,17 @@ fn has_tls_by_default(workspace: &Workspace, store: &str) -> Result<(), Failure>
     Ok(())
 }
 
-/// Without TLS, PostgreSQL's default `sslmode=prefer` would connect in plain text.
-fn postgres_needs_a_choice(workspace: &Workspace) -> Result<(), Failure> {
-    let mut check = workspace.cargo(["check", "--package=ha-backend-postgres", "--no-default-features"]);
-    refuses(&mut check, "has no TLS without its default features")?;
-    command::run(check.arg("--features=plain-text"))
+/// Returns the URL of a mock of PostgreSQL that offers TLS to one client.
+fn postgres_that_offers_tls() -> Result<String, Failure> {
+    let listener = TcpListener::bind("127.0.0.1:0").map_err(Failure::because("listen"))?;
+    let port = listener.local_addr().map_err(Failure::because("listen"))?.port();
+    std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept()?;
+        stream.read_exact(&mut [0; 8])?;
+        stream.write_all(b"S")
+    });
+    // Linux routes this address to loopback, but the backend takes it for another host.
+    Ok(format!("postgres://service@0.0.0.0:{port}/service"))
 }
 
 fn etcd_client_chooses_no_provider(workspace: &Workspace) -> Result<(), Failure> {
