@@ -8,7 +8,8 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 use super::assignor::{self, Assignor, Policy, Term};
-use super::owner::{Delivery, OwnerState, Request, Start};
+use super::fences::{self, FencedOwner};
+use super::owner::{Delivery, Request, Start};
 use super::ownership::{OwnedPartition, Partition};
 use super::planner::{Planner, Problem};
 use super::planning::PlannerThread;
@@ -130,17 +131,19 @@ impl Offers {
     }
 }
 
-impl Driver for OwnerState {
+impl Driver for FencedOwner {
     type Callers = OwnerCallers;
 
-    fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
+    fn deliver(engine: &Arc<Engine<Self>>, delivery: fences::Delivery, life: Option<&Arc<Lifetime>>) {
         let callers = &engine.callers;
         let shared = engine.shared();
+        let delivery = match delivery {
+            fences::Delivery::Start(start, mark) => return offer(engine, life, start, mark),
+            fences::Delivery::Owner(delivery) => delivery,
+        };
         match delivery {
-            Delivery::Start(start) => match life.filter(|life| life.is_valid()) {
-                Some(life) => offer(engine, life, start),
-                None => engine.request(Request::Stopped { partition: start.partition, token: start.token }),
-            },
+            // It comes again with its mark.
+            Delivery::Start(_) => {}
             Delivery::Revoke { partition, token, drain } => {
                 callers.revoke(shared, partition, token, drain);
                 callers.withdraw(partition);
@@ -180,12 +183,15 @@ impl Driver for OwnerState {
 }
 
 /// Makes the grant of a partition, and offers the partition to the service.
-fn offer(engine: &Arc<Engine<OwnerState>>, life: &Arc<Lifetime>, start: Start) {
+fn offer(engine: &Arc<Engine<FencedOwner>>, life: Option<&Arc<Lifetime>>, start: Start, mark: Stamp) {
     let Start { partition, name: own_name, token, member, drains_at_shutdown } = start;
+    let Some(life) = life.filter(|life| life.is_valid()) else {
+        return engine.request(Request::Stopped { partition, token });
+    };
     let callers = &engine.callers;
     let name = engine.name();
-    let grant =
-        Grant::numbered("partition", name.clone(), token, (Guard::Held(member), None), Arc::clone(life));
+    let fence = (Guard::Held(member), Some(Guard::Held(mark)));
+    let grant = Grant::numbered("partition", name.clone(), token, fence, Arc::clone(life));
     let grant = if drains_at_shutdown { grant.lasting().let_finish() } else { grant };
     let handle = Partition::new(partition, own_name);
     log::debug!(partitions = %Visible(name), partition, token = %grant.token(), "assigned");

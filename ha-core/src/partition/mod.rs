@@ -14,6 +14,7 @@
 // | `table.rs` | the assignor's copy of all records, and the transaction of a step |
 // | `names.rs`, `numbering.rs` | edit the list of names; give each name a number for the records |
 // | `owner.rs` | starts and stops the partitions of this process, and acknowledges that |
+// | `fences.rs` | gives each grant the entry that its fence checks |
 // | `driver.rs` | hands partitions to the service, and runs the assignor election |
 // | `ownership.rs`, `run.rs` | what the service holds: a stream, or a future for each partition |
 // | `layout.rs`, `report.rs` | the owners, as any process and as operators see them |
@@ -25,6 +26,7 @@ pub(crate) mod deletion;
 mod driver;
 #[cfg(test)]
 mod exhaustive_test;
+mod fences;
 #[cfg(test)]
 mod fuzz_test;
 mod health;
@@ -65,8 +67,9 @@ use crate::session::{Shared, closed};
 use crate::visible::Visible;
 use assignor::Policy;
 use driver::OwnerCallers;
+use fences::FencedOwner;
 use layout::LayoutObserver;
-use owner::{Options, OwnerState, Request};
+use owner::{Options, Request};
 use planner::{Planner, Sticky};
 use record::{Budget, Keys, MAX_PARTITIONS, Scheme, decode_plan, has_names};
 
@@ -116,11 +119,7 @@ use record::{Budget, Keys, MAX_PARTITIONS, Scheme, decode_plan, has_names};
 /// * A member gets only partitions below its count, or below the count that a member has passed to
 ///   [`grow`](Ownership::grow).
 /// * A partition that cannot be placed is reported, and does not keep others from being placed.
-///
-/// # Not promised
-/// The [fence](crate::Grant::fence) of a partition's grant holds for as long as this incarnation of
-/// the member exists. It rejects a member that has lost its session, but not one that has lost one
-/// of its partitions. Where that matters, pass the token to the resource.
+/// * The [fence](crate::Grant::fence) of a partition fails before another member starts it.
 #[derive(Clone)]
 #[must_use = "partitions are owned by `run`, `each` or `join`"]
 pub struct Partitions {
@@ -134,7 +133,7 @@ pub struct Partitions {
     policy: Policy,
     planner: Arc<dyn Planner>,
     group: Group,
-    engine: Arc<Engine<OwnerState>>,
+    engine: Arc<Engine<FencedOwner>>,
     /// Starts at the first look-up, so a member that makes none watches only its own entries.
     observer: Arc<OnceLock<Arc<Engine<LayoutObserver>>>>,
 }
@@ -157,8 +156,9 @@ impl Partitions {
     fn new(shared: &Arc<Shared>, name: Name, options: Options) -> Self {
         let keys = Keys::new(&name);
         let acks = Some(keys.acks.clone());
-        let engine =
-            Engine::of(shared, "partition owner", &name, || (OwnerState::new(keys), OwnerCallers::default()));
+        let engine = Engine::of(shared, "partition owner", &name, || {
+            (FencedOwner::new(keys, shared.capabilities().operations_max), OwnerCallers::default())
+        });
         let group = Group::of(KIND, "partition view", shared, name.clone(), acks);
         let policy = Policy {
             drain: Self::DRAIN,

@@ -134,12 +134,12 @@ pub(super) enum Delivery {
 }
 
 /// A partition that may run under `token`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Start {
     pub(super) partition: u32,
     pub(super) name: Option<Name>,
     pub(super) token: u64,
-    /// The entry that the fence of the grant checks.
+    /// The member entry, which the fence of the grant checks too.
     pub(super) member: Stamp,
     pub(super) drains_at_shutdown: bool,
 }
@@ -356,6 +356,12 @@ impl OwnerState {
             runs: Runs::default(),
             failures: Failures::default(),
         }
+    }
+
+    /// The state of the record that the watch has shown last.
+    pub(super) fn record_stamp(&self) -> Option<&Stamp> {
+        let key = self.keys.assigned.key(self.member.as_ref()?.key().name().clone());
+        Some(self.record_view.get(&key)?.stamp())
     }
 
     /// Whether `input` can start or stop a partition.

@@ -13,7 +13,8 @@ use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
 use super::check_count;
-use super::owner::{OwnerState, Request};
+use super::fences::FencedOwner;
+use super::owner::Request;
 use super::record::Scheme;
 use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
@@ -32,7 +33,7 @@ const NO_CALLER: u64 = 0;
 /// revoked, and moves once the service has dropped it.
 #[must_use = "dropping an ownership leaves the group"]
 pub struct Ownership {
-    engine: Arc<Engine<OwnerState>>,
+    engine: Arc<Engine<FencedOwner>>,
     scheme: Scheme,
     /// `None` once the process has left.
     membership: Option<Membership>,
@@ -46,7 +47,7 @@ pub struct Ownership {
 
 impl Ownership {
     pub(super) fn new(
-        engine: Arc<Engine<OwnerState>>,
+        engine: Arc<Engine<FencedOwner>>,
         scheme: Scheme,
         membership: Membership,
         stop: CancellationToken,
@@ -180,7 +181,7 @@ impl fmt::Debug for Ownership {
 
 /// Announces a restart, and waits until the assignor has stored that.
 pub(super) async fn announce_restart(
-    engine: &Arc<Engine<OwnerState>>,
+    engine: &Arc<Engine<FencedOwner>>,
     within: Duration,
 ) -> Result<(), Error> {
     if within.is_zero() {
@@ -197,7 +198,7 @@ pub(super) async fn announce_restart(
 /// Waits for the answer to a request, or for a shutdown. The owner answers only when the assignor
 /// or the service has done its part, which may never happen.
 async fn wait_for_answer(
-    engine: &Engine<OwnerState>,
+    engine: &Engine<FencedOwner>,
     operation: &'static str,
     done: oneshot::Receiver<Result<(), Error>>,
 ) -> Result<(), Error> {
@@ -218,7 +219,7 @@ async fn wait_for_answer(
 /// does not get it again before it has moved. To get it again, call [`restart`](Self::restart).
 #[must_use = "dropping an owned partition says that its work has ended"]
 pub struct OwnedPartition {
-    engine: Arc<Engine<OwnerState>>,
+    engine: Arc<Engine<FencedOwner>>,
     partition: Partition,
     grant: Grant,
     /// The token as the record has it, without the token base.
@@ -229,7 +230,7 @@ pub struct OwnedPartition {
 
 impl OwnedPartition {
     pub(super) fn new(
-        engine: Arc<Engine<OwnerState>>,
+        engine: Arc<Engine<FencedOwner>>,
         partition: Partition,
         grant: Grant,
         number: u64,

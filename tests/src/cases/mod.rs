@@ -88,6 +88,7 @@ const RECIPES: &[&[Case]] = &[
     partition::moves::CASES,
     partition::planners::CASES,
     partition::faults::CASES,
+    partition::fences::CASES,
     partition::counts::CASES,
     partition::endings::CASES,
     lock::cancellation::CASES,

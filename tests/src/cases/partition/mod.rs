@@ -10,6 +10,7 @@
 //! | [`planners`] | `partitions_planners::` | planners that block or panic |
 //! | [`moves`] | `partitions_moving::` | revoking, draining, restarts and successors |
 //! | [`faults`] | `partitions_in_trouble::` | deaths, deleted entries, rollbacks, limits, layouts |
+//! | [`fences`] | `partitions_fenced::` | the fences of former owners |
 //! | [`recovery`] | `partitions_recovering::` | restarts of all members, standbys, outages |
 //! | [`counts`] | `partitions_counts::` | members that disagree about the count |
 //! | [`endings`] | `partitions_ending::` | work that returns or panics; deleting partitions |
@@ -22,6 +23,7 @@ pub(super) mod counts;
 pub(super) mod deployments;
 pub(super) mod endings;
 pub(super) mod faults;
+pub(super) mod fences;
 pub(super) mod moves;
 pub(super) mod names;
 pub(super) mod planners;
