@@ -20,7 +20,7 @@ const PACE: on_servers::Pace = on_servers::Pace { ttl: 4, together: 4, patience:
 
 fn the_platform_passes_its_verification_while_servers_of_its_store_are_killed() {
     let zookeeper = need(ZooKeeper::builder().members(3).start());
-    let url = format!("zk://{}/platform", zookeeper.addresses().join(","));
+    let url = format!("zk://{}/platform?release=any", zookeeper.addresses().join(","));
     on_servers::passes_its_verification(
         &url,
         PACE,

@@ -7,6 +7,7 @@ use std::sync::{Arc, LazyLock, Mutex, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures_util::future::join_all;
 use ha_core::backend::{
     CheckedSession, EndReason, Resolver, Retry, SessionContext, check_ttl, fragile_quorum, lock,
     session_record,
@@ -16,7 +17,7 @@ use ha_core::runtime::{Backoff, Runtime};
 use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::client::{
     Client, Compare, Connection, Endpoint, Endpoints, Is, Lane, Lease, Login, Member, Read, SessionLogin,
@@ -28,6 +29,7 @@ use crate::inner::{GrantedLease, SessionInner};
 use crate::keys::{Layout, session_text};
 use crate::rollback::RollbackDetector;
 use crate::txn::STEPS_MAX;
+use crate::witness;
 
 /// An etcd cluster as a store.
 ///
@@ -60,24 +62,6 @@ impl EtcdBackend {
         }
     }
 
-    /// Whether a host of the URL runs a release that can end renewed sessions, so that two processes
-    /// can hold the same lock. It is `None` unless one host reports such a release, or all hosts
-    /// report their release.
-    ///
-    /// # Cancel safety
-    /// The call only reads, so dropping it has no effect.
-    pub async fn can_end_sessions_early(&self, runtime: Arc<dyn Runtime>) -> Option<bool> {
-        let (client, mut verdict) = (self.client(runtime, None, 0).ok()?, Some(false));
-        for member in client.endpoints.members() {
-            match ask_version(&client, member).await.ok().flatten() {
-                Some(version) if version.revokes_renewed_leases() => return Some(true),
-                Some(_) => {}
-                None => verdict = None,
-            }
-        }
-        verdict
-    }
-
     /// Describes the settings of compaction and quota that let the store fill up, as far as one member
     /// shows them.
     ///
@@ -98,13 +82,9 @@ impl EtcdBackend {
     pub async fn single_point_of_failure(&self, runtime: Arc<dyn Runtime>) -> Result<Option<String>, Error> {
         let context = SessionContext::new(SessionId::parse(&session_text(0))?, None, Arc::clone(&runtime));
         let client = self.client(runtime, None, 0)?;
-        let count = || async {
-            let member = client.endpoints.pick(client.now());
-            client
-                .attempt(&member, Lane::Requests, client.timeout(), |it| async move { it.voters().await })
-                .await
-        };
-        let voters = retry_read(&context, count).await.map_err(|it| it.into_error("list the members"))?;
+        let voters = retry_read(&context, || count_voters(&client))
+            .await
+            .map_err(|it| it.into_error("list the members"))?;
         let hosts = client.endpoints.members().iter().map(|member| member.endpoint().clone());
         let answers = Vec::from_iter(ask_hosts(hosts, client.timeout()).await.into_values().flatten());
         let is_silent = |host: &&String| answers.iter().all(|each| each.host != **host);
@@ -166,6 +146,7 @@ fn capabilities() -> &'static Capabilities {
         // thousands before the next compaction. Gain of reusing names: twice the rate of an
         // uncontended lock after 10,000 turns without a compaction (test profile).
         capabilities.remembers_names = true;
+        capabilities.revisions_restart = true;
         capabilities.entries_advised = Some(100_000);
         capabilities.lists_collections = true;
         capabilities.has_clock = true;
@@ -182,6 +163,8 @@ fn capabilities() -> &'static Capabilities {
 }
 
 const OPERATION: &str = "open a session";
+/// How long the other members get to tell their versions.
+const OTHER_VERSIONS: Duration = Duration::from_millis(250);
 
 /// Opens one session: a lease with a new id, and a record with the same lifetime.
 struct Opener<'a> {
@@ -261,7 +244,7 @@ impl<'a> Opener<'a> {
     async fn observer(&self) -> Result<Arc<SessionInner>, Error> {
         let client = self.client(self.request.runtime.random())?;
         let session = self.session(client, self.new_id(), None, Vec::new())?;
-        let (silent, ()) = tokio::try_join!(
+        let (silent, _) = tokio::try_join!(
             Box::pin(check_hosts(&session.client, session.client.timeout())),
             Box::pin(check_server(&session.client, &self.context, &session.record)),
         )?;
@@ -286,15 +269,20 @@ impl<'a> Opener<'a> {
             Box::pin(async { Ok(check_server(&client, &self.context, &record).await?) }),
             Box::pin(async { Ok(check_hosts(&client, client.timeout().min(ttl / 4)).await?) }),
         );
-        let ((header, granted), silent) = match granted {
-            Ok((granted, (), silent)) => (granted, silent),
+        let ((header, granted), has_witness, silent) = match granted {
+            Ok(granted) => granted,
             Err(OpenError::Request(failure)) if failure.is_not_applied() => return Err(failure.into()),
             Err(error) => {
-                abandon(self.session(client, lease, Some(GrantedLease { lease, ttl }), label)?);
+                abandon(self.session(
+                    client,
+                    lease,
+                    Some(GrantedLease { lease, ttl, has_witness: false }),
+                    label,
+                )?);
                 return Err(error);
             }
         };
-        let grant = GrantedLease { lease, ttl: Duration::from_secs(granted) };
+        let grant = GrantedLease { lease, ttl: Duration::from_secs(granted), has_witness };
         let session = self.session(client, lease, Some(grant), label)?;
         let unfinished = Unfinished(Some(Arc::clone(&session)));
         session.client.verify_cluster(&member, session.client.rollback.known(), header)?;
@@ -304,7 +292,7 @@ impl<'a> Opener<'a> {
         }
         // The ttl is noted before the session has anything that a rollback could forget.
         session.client.rollback.expect_ttl(grant.ttl);
-        write_record(&session, lease).await?;
+        write_record(&session, grant).await?;
         unfinished.finished();
         check_later(&session, silent);
         Ok(session)
@@ -331,11 +319,27 @@ impl<'a> Opener<'a> {
     }
 }
 
-async fn write_record(session: &SessionInner, lease: i64) -> Result<(), Failure> {
+async fn write_record(session: &SessionInner, grant: GrantedLease) -> Result<(), Failure> {
+    let lease = grant.lease;
     let absent = Compare { key: session.record.clone(), is: Is::CreatedAt(0) };
     let put =
         Step::Put { key: session.record.clone(), value: session.label.clone(), lease: Lease::Of(lease) };
-    let request = TxnRequest { when: vec![absent], then: vec![put], otherwise: Vec::new() };
+    let mut request = TxnRequest { when: vec![absent], then: vec![put], otherwise: Vec::new() };
+    if grant.has_witness {
+        let (client, lease) = (&session.client, witness::partner(lease));
+        let seconds = i64::try_from(grant.ttl.as_secs()).unwrap_or(0) + witness::OUTLIVES_BY;
+        let member = client.endpoints.pick(client.now());
+        client
+            .attempt(
+                &member,
+                Lane::Requests,
+                client.timeout(),
+                |it| async move { it.grant(lease, seconds).await },
+            )
+            .await?;
+        let key = session.layout.witness(session.id().as_str());
+        request.then.push(Step::Put { key, value: Vec::new(), lease: Lease::Of(lease) });
+    }
     let answer = session.client.txn(request).await?;
     if !answer.succeeded {
         return Err(Failure::new(FailureKind::LeaseExists, "another session has this id"));
@@ -345,10 +349,36 @@ async fn write_record(session: &SessionInner, lease: i64) -> Result<(), Failure>
 }
 
 /// Refuses a server that this backend cannot work with. Its answer also shows the current revision.
-async fn check_server(client: &Client, context: &SessionContext, record: &[u8]) -> Result<(), Error> {
-    let (taken, is_known) =
-        tokio::join!(biased; Box::pin(check_limit(client, context, record)), Box::pin(check_version(client)));
-    taken.and(is_known)
+/// Returns whether sessions need a [witness].
+async fn check_server(client: &Client, context: &SessionContext, record: &[u8]) -> Result<bool, Error> {
+    let (taken, is_known) = tokio::join!(biased; Box::pin(check_limit(client, context, record)), Box::pin(check_version(client, context)));
+    taken?;
+    let Some(version) = is_known? else { return Ok(false) };
+    if !version.revokes_renewed_leases() && !has_defective_member(client).await {
+        return Ok(false);
+    }
+    // A single server has no other leader.
+    Ok(!matches!(retry_read(context, || count_voters(client)).await, Ok(1)))
+}
+
+/// Whether any member of the URL revokes renewed leases, as in the middle of an upgrade. A silent one is
+/// not waited for.
+async fn has_defective_member(client: &Client) -> bool {
+    let members = client.endpoints.members();
+    if members.len() == 1 {
+        return false;
+    }
+    let ask = async |member: &Member| {
+        let status = member.connection(Lane::Requests).ok()?.1.status().await.ok()?;
+        Version::parse(&status.version)
+    };
+    let versions = join_all(members.iter().map(|member| timeout(OTHER_VERSIONS, ask(member)))).await;
+    versions.into_iter().flatten().flatten().any(Version::revokes_renewed_leases)
+}
+
+async fn count_voters(client: &Client) -> Result<usize, Failure> {
+    let member = client.endpoints.pick(client.now());
+    client.attempt(&member, Lane::Requests, client.timeout(), |it| async move { it.voters().await }).await
 }
 
 /// Refuses a server that does not take the longest transaction of this backend.
@@ -367,15 +397,20 @@ async fn check_limit(client: &Client, context: &SessionContext, record: &[u8]) -
     }
 }
 
-/// Refuses a server that is too old. A server that does not tell its version is accepted.
-async fn check_version(client: &Client) -> Result<(), Error> {
-    let member = client.endpoints.pick(client.now());
-    match ask_version(client, &member).await {
-        Ok(version) => version.map_or(Ok(()), |version| version.check(member.address())),
+/// Refuses a server that is too old. One that refuses to tell its version is accepted.
+async fn check_version(client: &Client, context: &SessionContext) -> Result<Option<Version>, Error> {
+    let ask = || async {
+        let member = client.endpoints.pick(client.now());
+        Ok((ask_version(client, &member).await?, member))
+    };
+    match retry_read(context, ask).await {
+        Ok((Some(version), member)) => version.check(member.address()).map(|()| Some(version)),
+        Ok((None, _)) => Ok(None),
+        Err(failure) if failure.is_transient() => Err(failure.into_error(OPERATION)),
         Err(failure) => {
-            // With authentication on, some releases tell their version only to root.
-            log::info!(member = member.address(), %failure, "the server does not report its version, so the version is not checked");
-            Ok(())
+            // With authentication on, current releases tell their version only to root.
+            log::info!(%failure, "the server does not report its version, so the version is not checked");
+            Ok(None)
         }
     }
 }
@@ -395,6 +430,7 @@ fn abandon(session: Arc<SessionInner>) {
     let runtime = Arc::clone(session.runtime());
     let revoking = async move {
         let Some(grant) = session.grant else { return };
+        session.dismiss_witness(grant.lease).await;
         if let Err(failure) = session.revoke(grant.lease).await {
             log::debug!(session = %session.id(), %failure, "the unused lease will expire after its ttl");
         }

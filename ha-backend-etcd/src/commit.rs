@@ -64,10 +64,12 @@ impl CommitProtocol for SessionInner {
         } else {
             self.client.txn(request).await
         };
-        match answer {
-            Ok(answer) => after_answer(self, commit, epoch, answer).await,
-            Err(failure) => Box::pin(after_failure(self, commit, epoch, failure)).await,
-        }
+        let attempt = match answer {
+            Ok(answer) => after_answer(self, commit, epoch, answer).await?,
+            Err(failure) => Box::pin(after_failure(self, commit, epoch, failure)).await?,
+        };
+        self.outlast_before(commit.as_ref()).await;
+        Ok(attempt)
     }
 
     /// Writes the record again. The write compares `epoch` too, so only one copy of it is applied.
@@ -122,6 +124,7 @@ impl CommitProtocol for SessionInner {
             let again = |failure| Error::new(ErrorKind::Unavailable, OPERATION).because(failure);
             reads.push(self.page(&page.at_commit(revision.as_u64())).await.map_err(again)?);
         }
+        self.outlast_before(commit.as_ref()).await;
         Ok(Committed::new(revision, commit.plan.stamps(revision.as_u64()), reads, self.lineage()))
     }
 

@@ -42,6 +42,8 @@ pub(crate) struct SessionInner {
     pub(crate) watch_commands: Mutex<Option<mpsc::UnboundedSender<WatchCommand>>>,
     pub(crate) next_watch: AtomicI64,
     pub(crate) stale_filter: StaleFilter,
+    /// On a cluster that needs [witnesses](crate::witness), the revision up to which they are checked.
+    pub(crate) witnessed: Option<tokio::sync::Mutex<u64>>,
     /// The history that the session belongs to. The session ends with it.
     pub(crate) generation: u64,
     /// The latest revision at which the session is known to have been alive.
@@ -58,6 +60,8 @@ pub(crate) struct SessionInner {
 pub(crate) struct GrantedLease {
     pub(crate) lease: i64,
     pub(crate) ttl: Duration,
+    /// Whether the session has a [witness](crate::witness).
+    pub(crate) has_witness: bool,
 }
 
 /// What the consumer of a watch asks of the dispatcher.
@@ -78,6 +82,7 @@ impl SessionInner {
         label: Vec<u8>,
     ) -> Self {
         let record = layout.session(id.as_str());
+        let witnessed = grant.is_some_and(|grant| grant.has_witness).then(tokio::sync::Mutex::default);
         let context = SessionContext::new(id, grant.map(|grant| grant.ttl), Arc::clone(&client.runtime));
         Self {
             context: context.with_attempt_timeout(client.timeout()),
@@ -94,6 +99,7 @@ impl SessionInner {
             watch_commands: Mutex::default(),
             next_watch: AtomicI64::new(0),
             stale_filter: StaleFilter::default(),
+            witnessed,
             alive_at: AtomicU64::new(0),
             latest_shown: AtomicU64::new(0),
             latest: Mutex::default(),
@@ -116,7 +122,11 @@ impl SessionInner {
     /// The lease, for an `operation` that an observer cannot do.
     pub(crate) fn require_lease(&self, operation: &'static str) -> Result<GrantedLease, Error> {
         let ttl = self.context.require_ttl(operation)?;
-        Ok(GrantedLease { lease: self.grant.map_or(0, |grant| grant.lease), ttl })
+        Ok(GrantedLease {
+            lease: self.grant.map_or(0, |grant| grant.lease),
+            ttl,
+            has_witness: self.witnessed.is_some(),
+        })
     }
 
     pub(crate) fn is_over(&self) -> bool {

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! <prefix>/<namespace>/s/<session>                    the record of a session, leased
+//! <prefix>/<namespace>/w/<session>                    its witness, on a defective cluster, leased
 //! <prefix>/<namespace>/o/<session>/<slot>             the latest operation of a slot, leased
 //! <prefix>/<namespace>/e/<segment>/.../<segment>//<name>   an entry, leased if a session owns it
 //! ```
@@ -42,6 +43,16 @@ impl Layout {
     /// The records of all sessions.
     pub(crate) fn session_records(&self) -> KeyRange {
         with_prefix(self.session(""))
+    }
+
+    /// The [witness](crate::witness) of a session.
+    pub(crate) fn witness(&self, session: &str) -> Vec<u8> {
+        format!("{}/w/{session}", self.root).into_bytes()
+    }
+
+    /// The witnesses of all sessions.
+    pub(crate) fn witnesses(&self) -> KeyRange {
+        with_prefix(self.witness(""))
     }
 
     /// The key of a slot, for operations that leave no other mark.

@@ -70,6 +70,7 @@ mod rollback;
 mod session;
 mod txn;
 mod watch;
+mod witness;
 
 pub use backend::EtcdBackend;
 pub use config::{EtcdConfig, EtcdTls, EtcdTransport};

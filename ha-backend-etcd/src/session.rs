@@ -17,7 +17,7 @@ use crate::client::{Connection, Lane, Member, Read};
 use crate::error::{Failure, FailureKind};
 use crate::inner::{GrantedLease, SessionInner};
 use crate::moving::Hooks;
-use crate::watch;
+use crate::{watch, witness};
 
 const END: &str = "end the session";
 
@@ -43,7 +43,9 @@ impl SessionProtocol for SessionInner {
     }
 
     async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
-        self.list_page(collection, page).await.map_err(|failure| failure.into_error("list"))
+        let listing = self.list_page(collection, page).await.map_err(|failure| failure.into_error("list"))?;
+        self.outlast_revoked().await;
+        Ok(listing)
     }
 
     async fn collections(self: &Arc<Self>, page: CollectionPage) -> Result<CollectionNames, Error> {
@@ -63,7 +65,7 @@ impl SessionProtocol for SessionInner {
     }
 
     fn watch(self: &Arc<Self>, target: WatchTarget) -> WatchStream {
-        watch::watch(self, target)
+        self.witnessed_watch(watch::watch(self, target))
     }
 
     async fn end_other(self: &Arc<Self>, other: &SessionId) -> Result<(), Error> {
@@ -73,6 +75,7 @@ impl SessionProtocol for SessionInner {
                 .because("no session of this store has such an id")
                 .with_source(error)
         })?;
+        self.dismiss_witness(lease).await;
         let mut retry = Retry::new(&self.context, END);
         while let Err(failure) = self.revoke(lease).await {
             self.check_open(END)?;
@@ -91,6 +94,7 @@ impl SessionProtocol for SessionInner {
         }
         let session = Arc::clone(self);
         let closing = async move {
+            session.dismiss_witness(session.grant.map_or(0, |grant| grant.lease)).await;
             session.revoke_own_lease().await;
             session.end(EndReason::Closed);
             true
@@ -218,6 +222,8 @@ impl SessionInner {
         let baseline = self.client.rollback.known();
         let renewed = connection.keep_alive(grant.lease).await?;
         self.client.verify_cluster(member, baseline, renewed.header)?;
+        let is_witnessed =
+            !grant.has_witness || connection.keep_alive(witness::partner(grant.lease)).await?.is_known;
         let baseline = self.client.rollback.known();
         let (header, found) = connection.read(Read::key(self.record.clone())).await?;
         self.client.verify(member, baseline, header)?;
@@ -229,7 +235,7 @@ impl SessionInner {
         } else if found.kvs.iter().any(|record| record.lease != grant.lease) {
             // The keys were put back from a dump, which may lack what the session holds.
             Err(Failure::new(FailureKind::LeaseNotFound, "the record of the session has lost its lease"))
-        } else if !renewed.is_known {
+        } else if !renewed.is_known || !is_witnessed {
             unproven("the member does not know the lease, but the session's record exists")
         } else if renewed.header.term != header.term {
             unproven("the cluster has elected a leader since the renewal was sent")

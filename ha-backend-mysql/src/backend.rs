@@ -12,12 +12,13 @@ use ha_core::backend::{
 use ha_core::runtime::{Backoff, Runtime};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Name, Outcome, Page, Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Name, Outcome, Page, Renewal, Risk, Scope, Session, SessionId, SessionRequest, Txn, WatchStream,
+    WatchTarget,
 };
 
-use crate::client::{Dialer, Servers};
+use crate::client::{Dialer, Purpose, Servers};
 use crate::commit::Commits;
-use crate::config::MysqlConfig;
+use crate::config::{Failover, MysqlConfig};
 use crate::examine::{self, Examination};
 use crate::pool::Pool;
 use crate::read::{self, Hooks, Listings};
@@ -58,9 +59,9 @@ impl MysqlBackend {
         capabilities.hold_advice = "the server has restarted, taken over or been restored; the hold lasts for the \
                                     longest ttl that any process has used in this namespace";
         // A promoted replica may lack commits, and the old primary may keep answering.
-        capabilities.linearizable_reads = !config.has_failover;
-        capabilities.survives_failover = !config.has_failover;
-        capabilities.exclusive_in_failover = !config.has_failover;
+        capabilities.linearizable_reads = config.failover == Failover::None;
+        capabilities.survives_failover = config.failover == Failover::None;
+        capabilities.exclusive_in_failover = config.failover != Failover::Async;
         Self {
             servers: Arc::new(Servers::new(config)),
             capabilities: Arc::new(capabilities),
@@ -76,15 +77,36 @@ impl MysqlBackend {
     /// # Cancel safety
     /// The call only reads, so dropping it has no effect.
     pub async fn examine(&self, runtime: Arc<dyn Runtime>) -> Result<Examination, Error> {
-        examine::server(&Dialer { servers: Arc::clone(&self.servers), runtime }).await
+        examine::server(&self.dialer(runtime, Purpose::Observe)).await
+    }
+
+    /// Tells a promoted or restored server that no other one is a primary. It grants again after the hold.
+    /// Returns false if it has needed no confirmation.
+    ///
+    /// If another primary does run, a grant can have two holders.
+    ///
+    /// # Errors
+    /// `InUse` if another server of the URL accepts writes. Those of [`examine`](Self::examine).
+    ///
+    /// # Cancel safety
+    /// The server may or may not have been confirmed.
+    pub async fn confirm_primary(&self, runtime: Arc<dyn Runtime>) -> Result<bool, Error> {
+        self.dialer(runtime, Purpose::Observe).confirm("confirm the primary").await
+    }
+
+    fn dialer(&self, runtime: Arc<dyn Runtime>, purpose: Purpose) -> Dialer {
+        Dialer { servers: Arc::clone(&self.servers), runtime, purpose }
     }
 
     async fn open(&self, request: &SessionRequest) -> Result<SessionInner, Error> {
         let config = &self.servers.config;
         let runtime = &request.runtime;
         let history = Arc::clone(lock(&self.histories).entry(request.namespace.clone()).or_default());
-        lock(&history).expect_ttl(config.hold.max(request.ttl.unwrap_or_default()));
-        let pool = Pool::new(Dialer { servers: Arc::clone(&self.servers), runtime: Arc::clone(runtime) });
+        let hold =
+            if config.failover == Failover::None { config.hold } else { backend::least_hold(config.hold) };
+        lock(&history).expect_ttl(hold.max(request.ttl.unwrap_or_default()));
+        let purpose = if request.ttl.is_some() { Purpose::Hold } else { Purpose::Observe };
+        let pool = Pool::new(self.dialer(Arc::clone(runtime), purpose));
         let give_up = runtime.now() + Duration::from_secs(5).max(config.timeout * 2);
         let mut backoff = Backoff::urgent();
         loop {
@@ -146,6 +168,10 @@ impl SessionProtocol for MysqlSession {
 
     async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
         read::clock(&self.inner).await
+    }
+
+    async fn risks(self: &Arc<Self>) -> Result<Vec<Risk>, Error> {
+        self.inner.risks().await
     }
 
     fn move_hooks(self: &Arc<Self>) -> Option<Arc<dyn MoveHooks>> {

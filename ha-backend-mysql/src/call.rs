@@ -8,6 +8,7 @@ use std::fmt::{Display, Write};
 
 use ha_core::Error;
 use ha_core::backend::{Places, RollbackState};
+use ha_core::runtime::Instant;
 use ha_core::spi::{Collection, Name};
 use mysql_async::Value;
 
@@ -122,6 +123,8 @@ pub(crate) fn bigint(number: impl TryInto<i64>) -> i64 {
 #[derive(Debug)]
 pub(crate) struct Results {
     pub(crate) operation: &'static str,
+    /// When the request was sent.
+    pub(crate) sent: Instant,
     pub(crate) sets: VecDeque<Vec<Row>>,
 }
 

@@ -5,27 +5,24 @@
 //! So all processes that reach the same hosts agree on one, also among the nodes of Galera. A former
 //! primary that returns with its old data has seen fewer promotions, and loses against its successor.
 
-use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures_util::StreamExt;
-use futures_util::stream::FuturesUnordered;
-use ha_core::backend::{Resolver, lock};
+use futures_util::future::join_all;
+use ha_core::backend::{Question, Resolver, Search, lock};
 use ha_core::runtime::{Runtime, within};
-use ha_core::{Error, ErrorKind, PasswordSource, Secret};
+use ha_core::{Error, ErrorKind, PasswordSource, Secret, log};
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, DriverError, OptsBuilder};
 
-use crate::call::{Results, Row};
-use crate::config::{Endpoint, MysqlConfig};
+use crate::call::{Results, Row, literal};
+use crate::config::{Endpoint, Failover, MysqlConfig};
 use crate::error::{At, Failure, unavailable};
+use crate::primary::{self, HIDDEN_REPLICAS, Probe};
 use crate::schema;
 
-/// How long the other hosts have to answer, once one has said that the store names it.
-const STRAGGLERS: Duration = Duration::from_millis(250);
 /// How long the server keeps the idle connections of a dead process, in seconds.
 const WAIT_TIMEOUT: u32 = 600;
 /// The largest request that any server accepts.
@@ -36,8 +33,9 @@ const PACKET_MAX: usize = 1 << 30;
 pub(crate) struct Servers {
     pub(crate) config: MysqlConfig,
     resolver: Resolver,
-    /// The endpoint that has worked last. New connections try only that one.
-    current: Mutex<Option<Endpoint>>,
+    search: Search,
+    /// The server that has served a session last.
+    served: Mutex<Option<Probe>>,
 }
 
 /// Opens connections on the runtime of one session.
@@ -45,6 +43,15 @@ pub(crate) struct Servers {
 pub(crate) struct Dialer {
     pub(crate) servers: Arc<Servers>,
     pub(crate) runtime: Arc<dyn Runtime>,
+    pub(crate) purpose: Purpose,
+}
+
+/// What a connection is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// A session with a ttl, which needs a server that may grant.
+    Hold,
+    Observe,
 }
 
 #[derive(Debug)]
@@ -57,92 +64,172 @@ pub(crate) struct Connection {
     packet_max: usize,
 }
 
-/// A writable server.
-struct Candidate {
-    connection: Connection,
-    /// When it took the store over, if the store names it.
-    named_since: Option<u64>,
-    /// How many promotions its copy of the store has seen.
-    promotions: u64,
+/// A server that has answered.
+pub(crate) struct Candidate {
+    pub(crate) connection: Connection,
+    pub(crate) probe: Probe,
+}
+
+/// The servers of the URL that have answered.
+pub(crate) struct Found {
+    /// At least one, the best first.
+    pub(crate) writable: Vec<Candidate>,
+    read_only: Vec<Probe>,
 }
 
 impl Servers {
     pub(crate) fn new(config: MysqlConfig) -> Self {
-        Self { config, resolver: Resolver::default(), current: Mutex::default() }
-    }
-
-    /// Makes the next connection ask all hosts again.
-    pub(crate) fn doubt_current(&self) {
-        *lock(&self.current) = None;
+        Self { config, resolver: Resolver::default(), search: Search::default(), served: Mutex::default() }
     }
 }
 
 impl Dialer {
     /// Connects to the server that the store names, and installs or takes over the store if needed.
     pub(crate) async fn dial(&self, operation: &'static str) -> Result<Connection, Error> {
-        let password = self.password(operation).await?;
-        let current = lock(&self.servers.current).take();
-        let mut found = None;
-        if let Some(current) = current
-            && self.servers.config.endpoints.len() > 1
-        {
-            found = self.probe(operation, &current, password.as_ref()).await.ok();
+        let Found { mut writable, read_only } = self.visit(operation).await?;
+        let mut chosen = writable.swap_remove(0);
+        let endpoint = chosen.connection.endpoint.clone();
+        let is_checked = self.servers.config.failover == Failover::Auto;
+        if is_checked && let Some(served) = &*lock(&self.servers.served) {
+            primary::refuse_former(operation, &chosen.probe, served)
+                .map_err(|error| error.on(At(&endpoint)))?;
         }
-        let mut chosen = match found {
-            Some(found @ Candidate { named_since: Some(_), .. }) => found,
-            _ => self.candidates(operation, password.as_ref()).await?.swap_remove(0),
-        };
-        if chosen.named_since.is_none() {
-            chosen.connection.take_over(operation, self.servers.config.migrates).await?;
+        if chosen.probe.witness.is_empty() {
+            chosen.probe = chosen.connection.install(operation, self.servers.config.migrates).await?;
         }
-        *lock(&self.servers.current) = Some(chosen.connection.endpoint.clone());
+        let probe = &chosen.probe;
+        let has_yielded =
+            probe.record.as_ref().is_some_and(|it| read_only.iter().any(|old| old.has_yielded(it)));
+        let may_serve = probe.is_known() || has_yielded || !is_checked;
+        if !may_serve && self.purpose == Purpose::Hold {
+            self.servers.search.forget_silence();
+            let reason = probe.replication_risk().map(|risk| risk.message).unwrap_or_default();
+            return Err(unavailable(operation, reason).on(At(&endpoint)));
+        }
+        if is_checked && probe.record.is_none() && probe.may_hide_replicas() {
+            log::warn!("this server does not show whether it has replicas; {HIDDEN_REPLICAS}");
+        }
+        let is_safe = !is_checked || !probe.shows_replicas();
+        let is_recorded = probe.is_known()
+            && probe.record.as_ref().is_some_and(|it| it.is_current && (it.is_accepted || !is_safe));
+        if probe.named_since.is_none() || (may_serve && !is_recorded) {
+            self.claim(operation, &mut chosen, may_serve, is_safe).await?;
+        }
+        if self.purpose == Purpose::Hold {
+            *lock(&self.servers.served) = Some(chosen.probe);
+        }
         Ok(chosen.connection)
     }
 
-    /// Connects to each writable host, and changes nothing. The first is the one that
-    /// [`dial`](Self::dial) would use.
-    pub(crate) async fn visit(&self, operation: &'static str) -> Result<Vec<Connection>, Error> {
+    /// Lets the best server serve. Returns false if it does so anyway.
+    pub(crate) async fn confirm(&self, operation: &'static str) -> Result<bool, Error> {
+        let mut writable = self.visit(operation).await?.writable;
+        if let Some(rival) = writable.iter().find(|it| !it.probe.identity.is(&writable[0].probe.identity)) {
+            return Err(Error::new(ErrorKind::InUse, operation).because(format_args!(
+                "{} and {} accept writes, so either may grant; stop the old primary, or make it read-only",
+                writable[0].connection.endpoint, rival.connection.endpoint
+            )));
+        }
+        if writable[0].probe.is_known() {
+            return Ok(false);
+        }
+        self.claim(operation, &mut writable[0], true, true).await?;
+        Ok(true)
+    }
+
+    /// Makes the store name the server. If it `succeeds` the recorded primary, it serves sessions too.
+    async fn claim(
+        &self,
+        operation: &'static str,
+        server: &mut Candidate,
+        succeeds: bool,
+        is_safe: bool,
+    ) -> Result<(), Error> {
+        let Candidate { connection, probe } = server;
+        let stopped = match &probe.record {
+            Some(record) if succeeds => literal(record.primary.server.as_bytes()),
+            _ => "null".to_owned(),
+        };
+        let sql = format!(
+            "call hatk_claim_v2({}, {}, {}, {}, {stopped}, {is_safe})",
+            literal(&probe.witness),
+            self.runtime.random() >> 1,
+            literal(probe.identity.server.as_bytes()),
+            literal(probe.identity.cluster.as_bytes()),
+        );
+        connection.query(operation, &sql).await?;
+        *probe = Probe::read(&mut connection.query(operation, "call hatk_probe_v2()").await?)?;
+        Ok(())
+    }
+
+    /// Connects to each address of each host, and changes nothing.
+    pub(crate) async fn visit(&self, operation: &'static str) -> Result<Found, Error> {
+        let (mut writable, mut read_only, mut errors) = (Vec::<Candidate>::new(), Vec::new(), Vec::new());
+        for answer in self.ask_servers(operation).await? {
+            match answer {
+                Ok(Candidate { connection, probe }) if probe.is_read_only => {
+                    let reason = "it is read-only; name the primary in the url";
+                    errors.push(unavailable(operation, reason).on(At(&connection.endpoint)));
+                    read_only.push(probe);
+                }
+                // One server can have several addresses.
+                Ok(it) if writable.iter().any(|other| it.is_same_server(other)) => {}
+                Ok(candidate) => writable.push(candidate),
+                Err(error) => errors.push(error),
+            }
+        }
+        if writable.is_empty() {
+            return Err(self.summary(operation, errors));
+        }
+        let named = Vec::from_iter(writable.iter().map(|it| (it.connection.endpoint.to_string(), &it.probe)));
+        primary::refuse_strangers(operation, &named)?;
+        primary::rank(&mut writable, |it| &it.probe);
+        Ok(Found { writable, read_only })
+    }
+
+    async fn ask_servers(&self, operation: &'static str) -> Result<Vec<Result<Candidate, Error>>, Error> {
+        let MysqlConfig { endpoints, connect_timeout, .. } = &self.servers.config;
         let password = self.password(operation).await?;
-        let candidates = self.candidates(operation, password.as_ref()).await?;
-        Ok(candidates.into_iter().map(|candidate| candidate.connection).collect())
+        let resolved = join_all(endpoints.iter().map(|endpoint| self.addresses(operation, endpoint))).await;
+        let (mut questions, mut answers) = (Vec::new(), Vec::new());
+        for (endpoint, addresses) in endpoints.iter().zip(resolved) {
+            let ask = |address: Option<SocketAddr>| {
+                let server = address.map_or_else(|| endpoint.to_string(), |address| address.to_string());
+                Question::new(server, Box::pin(self.probe(operation, endpoint, address, password.as_ref())))
+            };
+            match addresses {
+                Ok(addresses) => questions.extend(addresses.into_iter().map(ask)),
+                Err(error) => answers.push(Err(error)),
+            }
+        }
+        // Another node of Galera may be the one that the store names.
+        let is_named = |answer: &Result<Candidate, Error>| {
+            answer.as_ref().is_ok_and(|it| !it.probe.is_read_only && it.probe.named_since.is_some())
+        };
+        answers
+            .extend(self.servers.search.ask_all(&*self.runtime, questions, *connect_timeout, is_named).await);
+        Ok(answers)
+    }
+
+    /// The addresses of a host, or `None` for a Unix socket.
+    async fn addresses(
+        &self,
+        operation: &'static str,
+        endpoint: &Endpoint,
+    ) -> Result<Vec<Option<SocketAddr>>, Error> {
+        let Endpoint::Host { name, port } = endpoint else { return Ok(vec![None]) };
+        let found = self.servers.resolver.resolve(name, *port, self.servers.config.connect_timeout).await;
+        Ok(found
+            .map_err(|error| unavailable(operation, error).on(At(endpoint)))?
+            .into_iter()
+            .map(Some)
+            .collect())
     }
 
     async fn password(&self, operation: &'static str) -> Result<Option<Secret>, Error> {
         let Some(source) = &self.servers.config.password else { return Ok(None) };
         let current = source.current(&self.runtime).await;
         current.map(Some).map_err(|error| Error::new(error.kind(), operation).because(error.reason()))
-    }
-
-    /// The writable hosts, at least one. The best comes first: by its promotions, then by its takeover,
-    /// then by its place in the URL.
-    async fn candidates(
-        &self,
-        operation: &'static str,
-        password: Option<&Secret>,
-    ) -> Result<Vec<Candidate>, Error> {
-        let endpoints = self.servers.config.endpoints.iter().enumerate();
-        let mut probes: FuturesUnordered<_> = endpoints
-            .map(|(at, endpoint)| async move { (at, self.probe(operation, endpoint, password).await) })
-            .collect();
-        let mut candidates: Vec<(usize, Candidate)> = Vec::new();
-        let mut errors = Vec::new();
-        loop {
-            let next = if candidates.iter().any(|(_, it)| it.named_since.is_some()) {
-                within(&*self.runtime, STRAGGLERS, probes.next()).await.flatten()
-            } else {
-                probes.next().await
-            };
-            match next {
-                Some((at, Ok(candidate))) => candidates.push((at, candidate)),
-                Some((_, Err(error))) => errors.push(error),
-                None => break,
-            }
-        }
-        if candidates.is_empty() {
-            return Err(self.summary(operation, errors));
-        }
-        candidates.sort_by_key(|(at, it)| (Reverse((it.promotions, it.named_since)), *at));
-        Ok(candidates.into_iter().map(|(_, candidate)| candidate).collect())
     }
 
     /// One error for all hosts. It is permanent only if that of each host is.
@@ -163,41 +250,35 @@ impl Dialer {
         &self,
         operation: &'static str,
         endpoint: &Endpoint,
+        address: Option<SocketAddr>,
         password: Option<&Secret>,
     ) -> Result<Candidate, Error> {
-        let mut connection = self.connect(operation, endpoint, password).await?;
+        let mut connection = self.connect(operation, endpoint, address, password).await?;
         self.servers.config.password.iter().for_each(PasswordSource::accepted);
-        let mut row = match connection.query(operation, "call hatk_probe_v1()").await {
+        let probe = match connection.query(operation, "call hatk_probe_v2()").await {
             Err(failure) if failure.lacks_schema() => {
-                let query =
-                    "select version(), @@max_allowed_packet, @@read_only not in ('0', 'OFF'), 0, 0, 0";
-                connection.query(operation, query).await?.row()?
+                let query = "select version(), @@max_allowed_packet, @@read_only not in ('0', 'OFF')";
+                Probe::of_server(&mut connection.query(operation, query).await?)?
             }
-            answer => answer?.row()?,
+            answer => Probe::read(&mut answer?)?,
         };
-        let version = row.text()?;
-        if !is_supported(&version) {
+        if !is_supported(&probe.version) {
             return Err(Error::new(ErrorKind::Incompatible, operation).on(At(endpoint)).because(
-                format_args!("its version is {version:?}; use MySQL 8 or MariaDB 10.6, or a later one"),
+                format_args!(
+                    "its version is {:?}; use MySQL 8 or MariaDB 10.6, or a later one",
+                    probe.version
+                ),
             ));
         }
-        connection.packet_max = usize::try_from(row.number()?).unwrap_or(PACKET_MAX);
-        let is_read_only = row.number()? != 0;
-        let is_named = row.number()? != 0;
-        let named_since = is_named.then_some(row.number()?);
-        if is_read_only {
-            return Err(
-                unavailable(operation, "it is read-only; name the primary in the url").on(At(endpoint))
-            );
-        }
-        Ok(Candidate { connection, named_since, promotions: row.number()? })
+        connection.packet_max = usize::try_from(probe.packet_max).unwrap_or(PACKET_MAX);
+        Ok(Candidate { connection, probe })
     }
 
-    /// Logs in at the first address of `endpoint` that answers.
     async fn connect(
         &self,
         operation: &'static str,
         endpoint: &Endpoint,
+        address: Option<SocketAddr>,
         password: Option<&Secret>,
     ) -> Result<Connection, Error> {
         let config = &self.servers.config;
@@ -216,19 +297,10 @@ impl Dialer {
             }
             Endpoint::Host { name, port } => (name, *port),
         };
-        let addresses = self.servers.resolver.resolve(name, port, config.connect_timeout).await;
-        let addresses = addresses.map_err(|error| unavailable(operation, error).on(At(endpoint)))?;
         let tls = config.tls.for_connection();
         let tls = tls.map_err(|reason| Error::new(ErrorKind::Denied, operation).because(reason))?;
         let options = options.ip_or_hostname(name).tcp_port(port).ssl_opts(tls);
-        let mut result = Err(unavailable(operation, "the name has no address").on(At(endpoint)));
-        for address in addresses.iter().map(SocketAddr::ip) {
-            result = self.log_in(operation, endpoint, options.clone().resolved_ips(Some([address]))).await;
-            if !result.as_ref().is_err_and(Error::is_transient) {
-                break;
-            }
-        }
-        result
+        self.log_in(operation, endpoint, options.resolved_ips(address.map(|address| [address.ip()]))).await
     }
 
     async fn log_in(
@@ -278,6 +350,7 @@ impl Connection {
         }
         let mut sets = VecDeque::new();
         let mut has_rows = false;
+        let sent = runtime.now();
         let read = async {
             let mut answer = conn.query_iter(sql).await?;
             while !answer.is_empty() {
@@ -292,7 +365,7 @@ impl Connection {
             answer.next().await.map(drop)
         };
         match within(&**runtime, *timeout, Box::pin(read)).await {
-            Some(Ok(())) => Ok(Results { operation, sets }),
+            Some(Ok(())) => Ok(Results { operation, sent, sets }),
             Some(Err(error)) => {
                 let mut failure = Failure::of(operation, endpoint, error);
                 // A procedure sends its first row after its commit.
@@ -320,25 +393,26 @@ impl Connection {
         Ok(())
     }
 
-    /// Makes the store name this server.
-    async fn take_over(&mut self, operation: &'static str, may_install: bool) -> Result<(), Error> {
-        match self.query(operation, "call hatk_probe_v1()").await {
-            Ok(_) => {}
-            Err(failure) if failure.lacks_schema() && may_install => {
-                schema::install(self, operation)
-                    .await
-                    .map_err(|failure| not_installed(operation, failure))?;
-            }
-            Err(failure) if failure.lacks_schema() => {
-                return Err(Error::new(ErrorKind::Incompatible, operation).on(At(&self.endpoint)).because(
-                    "the store is not installed or not granted to this user, and the url has migrate=no; \
-                     run the output of `hactl mysql-schema`, and then that of `hactl mysql-schema --account USER`",
-                ));
-            }
-            Err(failure) => return Err(failure.error),
+    /// Creates the tables and the procedures that are missing.
+    async fn install(&mut self, operation: &'static str, may_install: bool) -> Result<Probe, Error> {
+        if !may_install {
+            return Err(Error::new(ErrorKind::Incompatible, operation).on(At(&self.endpoint)).because(
+                "the store is not installed or not granted to this user, and the url has migrate=no; \
+                 run the output of `hactl mysql-schema`, and then that of `hactl mysql-schema --account USER`",
+            ));
         }
-        self.query(operation, "call hatk_claim_v1()").await?;
-        Ok(())
+        schema::install(self, operation).await.map_err(|failure| not_installed(operation, failure))?;
+        Probe::read(&mut self.query(operation, "call hatk_probe_v2()").await?)
+    }
+}
+
+impl Candidate {
+    /// A server without the store does not say who it is.
+    fn is_same_server(&self, other: &Self) -> bool {
+        if self.probe.witness.is_empty() {
+            return self.connection.endpoint == other.connection.endpoint;
+        }
+        self.probe.witness == other.probe.witness && self.probe.identity == other.probe.identity
     }
 }
 

@@ -6,6 +6,7 @@
 use std::sync::{Arc, Mutex};
 
 use ha_core::backend::{self, Attempt, Batcher, CommitProtocol, OpSlot, OpSlots, lock};
+use ha_core::runtime::Instant;
 use ha_core::spi::{Committed, Conflict, Lineage, Order, Outcome, Page, Revision, Stamp, Txn};
 use ha_core::{Error, ErrorKind};
 
@@ -66,6 +67,10 @@ impl CommitProtocol for MysqlSession {
 
     fn lineage(&self) -> Lineage {
         self.inner.lineage()
+    }
+
+    fn stepped_until(&self) -> Option<Instant> {
+        self.inner.stepped_until()
     }
 
     async fn plan(self: &Arc<Self>, txn: Txn) -> Result<Plan, Error> {
@@ -183,7 +188,7 @@ fn decide(
     mut results: Results,
 ) -> Result<Vec<Result<Attempt, Error>>, Error> {
     let mut row = results.row()?;
-    let state = session.learn(COMMIT, &mut row)?;
+    let state = session.learn(COMMIT, results.sent, &mut row)?;
     let Some(refused) = row.optional_number()? else {
         // The generation or the epoch is over. A rollback can restore an earlier epoch, which the server
         // takes as no reason to refuse.
@@ -194,7 +199,11 @@ fn decide(
     };
     let failed = String::from_utf8(row.optional_bytes()?.unwrap_or_default()).unwrap_or_default();
     let failed: Vec<usize> = failed.split(',').filter_map(|step| step.parse().ok()).collect();
-    let read_at = if batch.pages.is_empty() { state } else { session.learn(COMMIT, &mut results.row()?)? };
+    let read_at = if batch.pages.is_empty() {
+        state
+    } else {
+        session.learn(COMMIT, results.sent, &mut results.row()?)?
+    };
     let mut pages = batch.pages.rows(&mut results)?.into_iter();
     let mut attempts = Vec::with_capacity(parts.len());
     for (at, Part { plan: Plan { txn, .. }, .. }) in parts.iter().enumerate() {

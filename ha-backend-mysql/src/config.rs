@@ -31,8 +31,7 @@ pub struct MysqlConfig {
     pub(crate) password: Option<PasswordSource>,
     pub(crate) database: String,
     pub(crate) tls: Tls,
-    /// Whether another server can ever take the place of the one in use.
-    pub(crate) has_failover: bool,
+    pub(crate) failover: Failover,
     /// Whether the backend installs a missing schema.
     pub(crate) migrates: bool,
     /// The least time for which grants are held back after a rollback.
@@ -41,6 +40,17 @@ pub struct MysqlConfig {
     pub(crate) poll: Duration,
     pub(crate) timeout: Duration,
     pub(crate) connect_timeout: Duration,
+}
+
+/// What can take the place of the server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Failover {
+    /// Any server. It serves only with evidence that its predecessor has stopped.
+    Auto,
+    /// A replica, once the old primary has stopped.
+    Async,
+    /// No other server.
+    None,
 }
 
 /// One server of the URL.
@@ -77,8 +87,9 @@ impl MysqlConfig {
                 url.addresses().map(|(name, port)| Endpoint::Host { name: name.to_owned(), port }).collect()
             }
         };
-        let has_failover = options.choice("failover", &[("async", true), ("none", false)])?.unwrap_or(true);
-        if !has_failover && endpoints.len() > 1 {
+        let failovers = [("auto", Failover::Auto), ("async", Failover::Async), ("none", Failover::None)];
+        let failover = options.choice("failover", &failovers)?.unwrap_or(Failover::Auto);
+        if failover == Failover::None && endpoints.len() > 1 {
             return Err(options.refuse("failover", "`none` is for one server, and the url names several"));
         }
         Ok(Self {
@@ -87,7 +98,7 @@ impl MysqlConfig {
             password: url.password_source(),
             database: database.to_owned(),
             tls: Tls::from_options(options)?,
-            has_failover,
+            failover,
             migrates: tls::flag(options, "migrate")?.unwrap_or(true),
             hold: options.duration("hold")?.unwrap_or_default(),
             poll: positive(options, "poll")?.unwrap_or(Duration::from_millis(100)),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ha_core::Error;
 
-use crate::client::Dialer;
+use crate::client::{Candidate, Dialer};
 use crate::config::Endpoint;
 
 const EXAMINE: &str = "examine the server";
@@ -21,6 +21,8 @@ pub struct Examination {
     pub version: String,
     /// Whether it is a node of a Galera cluster.
     pub is_galera: bool,
+    /// Whether it is a node of Galera, or of a group with one writer. Those fail over by themselves.
+    pub is_cluster: bool,
     /// Whether connections prove the identity of the server, by TLS or by a socket of this machine.
     pub is_verified: bool,
     /// The settings that lose commits, refuse some or allow two holders, each with what to do.
@@ -28,9 +30,9 @@ pub struct Examination {
 }
 
 pub(crate) async fn server(dialer: &Dialer) -> Result<Examination, Error> {
-    let mut connections = dialer.visit(EXAMINE).await?;
-    let writable = Vec::from_iter(connections.iter().map(|it| it.endpoint.to_string()));
-    let connection = &mut connections[0];
+    let mut servers = dialer.visit(EXAMINE).await?.writable;
+    let writable = Vec::from_iter(servers.iter().map(|it| it.connection.endpoint.to_string()));
+    let Candidate { connection, probe } = &mut servers[0];
     let mut values = BTreeMap::new();
     for mut row in connection.query(EXAMINE, "show global variables").await?.rows()? {
         let name = row.text()?;
@@ -52,6 +54,7 @@ pub(crate) async fn server(dialer: &Dialer) -> Result<Examination, Error> {
         server: connection.endpoint.to_string(),
         version: value("version").to_owned(),
         is_galera,
+        is_cluster: !probe.identity.cluster.is_empty(),
         is_verified: is_socket || dialer.servers.config.tls.verifies_identity(),
         warnings,
         writable,

@@ -20,7 +20,7 @@
 //! `tls` (default), `tls-ring` and `tls-own-provider` choose [the provider of TLS](ha_core::tls). The client
 //! library uses the default provider of `rustls`, so the backend installs that one if there is none.
 
-// From the bottom up: `config` and `error`; `client` finds the server that may be used, and `pool` keeps
+// From the bottom up: `config` and `error`; `primary` and `client` find the server to use, and `pool` keeps
 // connections to it; `session` sends a `call`; `txn` and `page` encode its arguments; `commit`, `read`
 // and `watch` implement the contract, and `backend` puts them together. `sql/` has the server's half.
 
@@ -35,6 +35,7 @@ mod examine;
 mod fuzz_test;
 mod page;
 mod pool;
+mod primary;
 mod read;
 mod schema;
 mod session;

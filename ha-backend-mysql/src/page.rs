@@ -1,4 +1,4 @@
-//! Pages, as `hatk_pages_v1` takes and answers them.
+//! Pages, as `hatk_pages_v2` takes and answers them.
 
 use std::collections::BTreeMap;
 

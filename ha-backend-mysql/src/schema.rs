@@ -117,6 +117,6 @@ mod tests {
 
     #[test]
     fn the_probe_is_installed_last() {
-        assert!(super::statements().last().unwrap().starts_with("create procedure hatk_probe_v1("));
+        assert!(super::statements().last().unwrap().starts_with("create procedure hatk_probe_v2("));
     }
 }

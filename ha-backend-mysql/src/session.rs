@@ -4,13 +4,15 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ha_core::Error;
-use ha_core::backend::{EndReason, Places, RollbackState, SessionContext, SessionNumber, lock};
-use ha_core::spi::{Lineage, Renewal, Revision, SessionId, SessionRequest};
+use ha_core::backend::{EndReason, LiveTtls, Places, RollbackState, SessionContext, SessionNumber, lock};
+use ha_core::runtime::Instant;
+use ha_core::spi::{Lineage, Renewal, Revision, Risk, SessionId, SessionRequest};
 
 use crate::call::{Call, Results, Row, bigint, literal};
 use crate::config::MysqlConfig;
 use crate::error::{Failure, unavailable};
 use crate::pool::Pool;
+use crate::primary::Probe;
 
 pub(crate) const OPEN: &str = "open a session";
 /// How long a forgotten holder may believe in its grant, for an observer that knows no ttl.
@@ -56,7 +58,7 @@ impl SessionInner {
         };
         let ttl_micros = bigint(request.ttl.unwrap_or_default().as_nanos().div_ceil(1_000));
         let call = session.call(OPEN, "open").bytes(request.node.as_str().as_bytes()).number(ttl_micros);
-        session.ask(call).await?;
+        session.prove_life(call).await?;
         Ok(session)
     }
 
@@ -68,7 +70,26 @@ impl SessionInner {
         lock(&self.history).lineage(self.context.now())
     }
 
-    /// Begins a call of `hatk_<procedure>_v1`.
+    pub(crate) fn stepped_until(&self) -> Option<Instant> {
+        lock(&self.history).stepped_until()
+    }
+
+    pub(crate) async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        const EXAMINE: &str = "examine the store";
+        let sql = format!("call hatk_survey_v2({})", self.space);
+        let ask = || async { Ok(self.query(EXAMINE, &sql).await?) };
+        let mut results = self.context.retry(EXAMINE, ask).await?;
+        let mut row = results.row()?;
+        let shortest = Duration::from_micros(row.number()?);
+        let longest = Duration::from_micros(row.number()?);
+        Ok(Probe::read(&mut results)?.risks(
+            self.config(),
+            LiveTtls::new(shortest, longest),
+            self.context.ttl(),
+        ))
+    }
+
+    /// Begins a call of `hatk_<procedure>_v2`.
     pub(crate) fn call(&self, operation: &'static str, procedure: &'static str) -> Call {
         Call { operation, procedure, known: *lock(&self.history), arguments: String::new() }
     }
@@ -77,7 +98,7 @@ impl SessionInner {
     pub(crate) async fn ask(&self, call: Call) -> Result<(State, Results), Error> {
         let operation = call.operation;
         let mut results = self.send(call).await?;
-        Ok((self.learn(operation, &mut results.row()?)?, results))
+        Ok((self.learn(operation, results.sent, &mut results.row()?)?, results))
     }
 
     /// Sends `call` once.
@@ -85,7 +106,7 @@ impl SessionInner {
         let Call { operation, procedure, known, arguments } = call;
         let ttl = if known.longest_ttl().is_zero() { USUAL_TTL } else { known.longest_ttl() };
         let sql = format!(
-            "call hatk_{procedure}_v1({},{},{},{},{}{arguments})",
+            "call hatk_{procedure}_v2({},{},{},{},{}{arguments})",
             self.space,
             self.number,
             known.generation(),
@@ -113,27 +134,43 @@ impl SessionInner {
             self.pool.put(connection);
         } else {
             self.pool.clear();
-            self.pool.dialer.servers.doubt_current();
         }
         Err(failure)
     }
 
     /// Reads the state at the start of `row`, and follows it.
-    pub(crate) fn learn(&self, operation: &'static str, row: &mut Row) -> Result<State, Error> {
+    pub(crate) fn learn(
+        &self,
+        operation: &'static str,
+        sent: Instant,
+        row: &mut Row,
+    ) -> Result<State, Error> {
         let generation = row.number()?;
         let revision = row.number()?;
         let hold = Duration::from_micros(row.number()?);
-        let Some(lineage) = lock(&self.history).follow(generation, revision, hold, self.context.now()) else {
+        let epoch = row.number()?;
+        let time = Duration::from_micros(row.number()?);
+        let now = self.context.now();
+        let mut history = lock(&self.history);
+        history.saw_clock(generation, hold, time, sent, now);
+        let Some(lineage) = history.follow(generation, revision, hold, now) else {
             return Err(unavailable(
                 operation,
-                "the answer is from before a restart or a failover; try again",
+                "the answer is from before a restart, a failover or a step of the server's clock; try again",
             ));
         };
-        Ok(State { revision: Revision::new(revision), lineage, epoch: row.number()? })
+        Ok(State { revision: Revision::new(revision), lineage, epoch })
     }
 
     pub(crate) async fn renew(&self) -> Result<Renewal, Error> {
-        let (state, _) = self.ask(self.call("renew the session", "renew")).await?;
+        self.prove_life(self.call("renew the session", "renew")).await
+    }
+
+    /// Sends an opening or a renewal once.
+    async fn prove_life(&self, call: Call) -> Result<Renewal, Error> {
+        let (state, mut results) = self.ask(call).await?;
+        let longest = Duration::from_micros(results.row()?.number()?);
+        lock(&self.history).saw_ttl(longest, self.context.now());
         Ok(Renewal::new(state.lineage))
     }
 

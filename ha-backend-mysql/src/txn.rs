@@ -1,4 +1,4 @@
-//! A batch of transactions, as `hatk_commit_v1` takes it.
+//! A batch of transactions, as `hatk_commit_v2` takes it.
 
 use bytes::Bytes;
 use ha_core::backend::Places;

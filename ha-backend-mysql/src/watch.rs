@@ -1,7 +1,7 @@
 //! The watches of a session. One task polls for all of them.
 //!
 //! MySQL has no notifications. A poll first reads the revision of the namespace, which is one row. Only
-//! if that has changed does it call `hatk_read_v1`, which returns the changes of the watched entries and
+//! if that has changed does it call `hatk_read_v2`, which returns the changes of the watched entries and
 //! the snapshots of new watches, all of one instant. Polls are frequent after a change, and slow down
 //! to the `poll` of the URL.
 

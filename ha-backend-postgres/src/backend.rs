@@ -10,7 +10,8 @@ use ha_core::backend::{self, CheckedSession, EndReason, SessionContext, SessionP
 use ha_core::runtime::{Backoff, Runtime};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Name, Outcome, Page, Renewal, Scope, Session, SessionId, SessionRequest, Txn, WatchStream, WatchTarget,
+    Name, Outcome, Page, Renewal, Risk, Scope, Session, SessionId, SessionRequest, Txn, WatchStream,
+    WatchTarget,
 };
 
 use crate::batch::Commits;
@@ -22,6 +23,7 @@ use crate::examine::{self, Examination};
 use crate::moving::Hooks;
 use crate::read::{self, LIST, Listings};
 use crate::session::{Namespace, SessionInner};
+use crate::survey;
 use crate::watch::Watches;
 
 /// PostgreSQL as a store: one server, or a primary with standbys.
@@ -49,10 +51,10 @@ impl PostgresBackend {
         capabilities.takes = true;
         capabilities.settles_with_takes = true;
         // A promoted standby may lack commits, and the old primary may keep answering.
-        let is_lossless = config.failover != Failover::Async;
+        let is_lossless = matches!(config.failover, Failover::Sync | Failover::None);
         capabilities.linearizable_reads = is_lossless;
         capabilities.survives_failover = is_lossless;
-        capabilities.exclusive_in_failover = is_lossless;
+        capabilities.exclusive_in_failover = config.failover != Failover::Async;
         Self {
             servers: Arc::new(Servers::new(config)),
             capabilities: Arc::new(capabilities),
@@ -60,16 +62,30 @@ impl PostgresBackend {
         }
     }
 
-    /// Queries the primary for the conditions that the guarantees depend on. It installs and
-    /// changes nothing.
+    /// Queries the primary for the conditions that the guarantees depend on. It installs
+    /// nothing.
     ///
     /// # Errors
     /// `Unavailable` if no primary answers, and `Denied` if it refuses the role.
     ///
     /// # Cancel safety
-    /// The call only reads, so dropping it has no effect.
+    /// The call changes no entry, so dropping it has no effect.
     pub async fn examine(&self, runtime: Arc<dyn Runtime>) -> Result<Examination, Error> {
         examine::primary(&Dialer::new(Arc::clone(&self.servers), runtime)?).await
+    }
+
+    /// Tells a promoted or restored server that no other one is a primary. It forgets the other members,
+    /// and grants again after the hold. Returns false if it has needed no confirmation.
+    ///
+    /// If another primary does run, a grant can have two holders.
+    ///
+    /// # Errors
+    /// `InUse` if another server of the URL accepts writes. Those of [`examine`](Self::examine).
+    ///
+    /// # Cancel safety
+    /// The server may or may not have been confirmed.
+    pub async fn confirm_primary(&self, runtime: Arc<dyn Runtime>) -> Result<bool, Error> {
+        survey::confirm_primary(&Dialer::new(Arc::clone(&self.servers), runtime)?).await
     }
 
     fn namespace(&self, request: &SessionRequest) -> Arc<Namespace> {
@@ -78,7 +94,10 @@ impl PostgresBackend {
         };
         let namespace =
             Arc::clone(lock(&self.namespaces).entry(request.namespace.clone()).or_insert_with(new));
-        lock(&namespace.history).expect_ttl(self.servers.config.hold.max(request.ttl.unwrap_or_default()));
+        // With `auto`, the server adds the least hold when it takes over.
+        let PostgresConfig { failover, hold, .. } = self.servers.config;
+        let hold = if failover == Failover::Async { backend::least_hold(hold) } else { hold };
+        lock(&namespace.history).expect_ttl(hold.max(request.ttl.unwrap_or_default()));
         namespace
     }
 
@@ -150,6 +169,10 @@ impl SessionProtocol for PostgresSession {
 
     async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {
         crate::clock::read(&self.inner).await
+    }
+
+    async fn risks(self: &Arc<Self>) -> Result<Vec<Risk>, Error> {
+        self.inner.risks().await
     }
 
     fn move_hooks(self: &Arc<Self>) -> Option<Arc<dyn MoveHooks>> {

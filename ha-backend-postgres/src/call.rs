@@ -66,6 +66,9 @@ pub(crate) enum Barrier {
     Nothing = 0,
     Disk = 1,
     Standby = 2,
+    /// The standbys that the server's record of its replication asks for, if any.
+    Recorded = 4,
+    DiskAndRecorded = 5,
 }
 
 impl Encode for Barrier {

@@ -1,16 +1,18 @@
-//! Connections to the primary: finding it among the hosts, TLS, and a time limit for each request.
+//! Connections to the primary: the logins that find it, TLS, and a time limit for each request.
 //!
 //! A connection has one request under way, and is dropped after any failure. A request is never
 //! cancelled: the server would end its wait for a standby, and report success.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::future::{Future, poll_fn};
 use std::net::{IpAddr, SocketAddr};
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-use ha_core::backend::{Resolver, lock};
+use futures_util::future::join_all;
+use ha_core::backend::{Question, Resolver, Search, lock};
 use ha_core::log;
 use ha_core::runtime::{Runtime, within};
 use ha_core::{Error, ErrorKind, PasswordSource};
@@ -27,7 +29,7 @@ use crate::config::{Endpoint, PostgresConfig, SslMode};
 use crate::error::{malformed, translate, translate_login};
 use crate::parameters::Password;
 use crate::passfile;
-use crate::search::{Attempt, first_success};
+use crate::primary::{Candidate, Identity, Primaries};
 use crate::tls::{Handshake, NoProvider, Reloading};
 use crate::wire::Argument;
 
@@ -45,8 +47,10 @@ pub(crate) const ON_PRIMARY: &str = "/*NO LOAD BALANCE*/";
 pub(crate) struct Servers {
     pub(crate) config: PostgresConfig,
     resolver: Resolver,
-    /// The endpoint to try first: the latest that was the primary.
-    preferred: AtomicUsize,
+    pub(crate) search: Search,
+    pub(crate) primaries: Primaries,
+    /// Where the store is, once a session has found it.
+    pub(crate) schema: OnceLock<String>,
     has_warned: AtomicBool,
     /// Whether a server has accepted a password from `.pgpass`.
     has_used_passfile: AtomicBool,
@@ -55,7 +59,7 @@ pub(crate) struct Servers {
 /// Makes the connections of one session.
 #[derive(Debug)]
 pub(crate) struct Dialer {
-    servers: Arc<Servers>,
+    pub(crate) servers: Arc<Servers>,
     runtime: Arc<dyn Runtime>,
     tls: Option<Arc<Reloading>>,
 }
@@ -65,6 +69,15 @@ pub(crate) struct Dialer {
 pub(crate) struct Connection {
     pub(crate) client: Client,
     pub(crate) signals: Arc<Signals>,
+    pub(crate) server: Candidate,
+    /// The servers of the URL that were read-only then.
+    pub(crate) demoted: Vec<Demoted>,
+    /// The address of another primary that accepted writes then.
+    pub(crate) rival: Option<String>,
+    /// Whether the server has said on this connection that it serves sessions.
+    pub(crate) is_serving: AtomicBool,
+    /// When the server was started. Two primaries can have the same identity.
+    started: String,
     endpoint: Endpoint,
     /// The addresses of the client and of the server, for a connection by TCP.
     ends: Option<(SocketAddr, SocketAddr)>,
@@ -85,9 +98,22 @@ pub(crate) struct Signals {
     pub(crate) closed: CancellationToken,
 }
 
-/// Lets the next search begin behind an endpoint. A caller may give up on a search before the second
-/// endpoint has had its turn.
-struct PassOver<'a>(&'a Servers, usize);
+/// A read-only server.
+#[derive(Debug)]
+pub(crate) struct Demoted {
+    /// As in [`Candidate`].
+    pub(crate) address: String,
+    /// The slot with which it follows a primary, or nothing.
+    pub(crate) slot: String,
+    /// Whether its own copy of the store still names it as the primary.
+    pub(crate) knows_no_successor: bool,
+}
+
+/// What a server is, once it has accepted the login.
+enum Found {
+    Writable(Box<Connection>),
+    ReadOnly(Demoted, Error),
+}
 
 /// One login to one server.
 #[derive(Clone, Copy)]
@@ -102,8 +128,8 @@ struct Target<'a> {
 
 impl Servers {
     pub(crate) fn new(config: PostgresConfig) -> Self {
-        let (preferred, has_warned, has_used_passfile) = Default::default();
-        Self { config, resolver: Resolver::default(), preferred, has_warned, has_used_passfile }
+        let (resolver, search, primaries, schema, has_warned, has_used_passfile) = Default::default();
+        Self { config, resolver, search, primaries, schema, has_warned, has_used_passfile }
     }
 
     /// Whether a refused login may only mean that the password and the server are changed one after
@@ -166,35 +192,59 @@ impl Dialer {
         &self.runtime
     }
 
-    /// Connects to the first server that is writable.
+    /// Connects to the primary.
     pub(crate) async fn dial(&self, operation: &'static str) -> Result<Connection, Error> {
-        let PostgresConfig { endpoints, login, .. } = self.config();
+        let (mut writable, mut demoted, mut failures) = (Vec::new(), Vec::new(), Vec::new());
+        for found in self.ask_servers(operation).await? {
+            match found {
+                Ok(Found::Writable(connection)) => writable.push(*connection),
+                Ok(Found::ReadOnly(server, error)) => {
+                    demoted.push(server);
+                    failures.push(error);
+                }
+                Err(error) => failures.push(error),
+            }
+        }
+        if writable.is_empty() {
+            return Err(match summary(operation, failures) {
+                // `Denied` would end the calls that wait, such as an election.
+                error if error.kind() == ErrorKind::Denied && self.servers.may_be_rotating() => {
+                    Error::new(ErrorKind::Unavailable, operation).on(error.subject()).because(error.reason())
+                }
+                error => error,
+            });
+        }
+        self.config().login.source.iter().for_each(PasswordSource::accepted);
+        let candidates = Vec::from_iter(writable.iter().map(|connection| connection.server.clone()));
+        let chosen = writable.swap_remove(self.servers.primaries.choose(operation, &candidates)?);
+        let rival = writable.iter().find(|other| other.started != chosen.started);
+        Ok(Connection { demoted, rival: rival.map(|it| it.endpoint.to_string()), ..chosen })
+    }
+
+    /// Logs in at each address of each host. As in libpq, each has its own `connect_timeout`.
+    async fn ask_servers(&self, operation: &'static str) -> Result<Vec<Result<Found, Error>>, Error> {
+        let PostgresConfig { endpoints, login, connect_timeout, .. } = self.config();
         let user = login.user.as_deref().ok_or_else(|| {
             Error::new(ErrorKind::InvalidInput, operation)
                 .because("the user of this process has no name; name the role in the url, or in PGUSER")
         })?;
         let password = self.password(operation).await?;
-        let (first, password) = (self.servers.preferred.load(Ordering::Relaxed), password.as_ref());
-        let attempt = |at: usize| -> Attempt<'_, (usize, Connection)> {
-            let target = Target { operation, endpoint: &endpoints[at], address: None, user, password };
-            Box::pin(async move { Ok((at, self.dial_host(target).await?)) })
-        };
-        let attempts = (first..endpoints.len()).chain(0..first).map(attempt).collect();
-        let if_abandoned = PassOver(&self.servers, first);
-        let found = first_success(&*self.runtime, attempts).await;
-        std::mem::forget(if_abandoned);
-        match found.map_err(|failures| summary(operation, failures)) {
-            Ok((at, connection)) => {
-                self.servers.preferred.store(at, Ordering::Relaxed);
-                login.source.iter().for_each(PasswordSource::accepted);
-                Ok(connection)
+        let (mut questions, mut answers) = (Vec::new(), Vec::new());
+        let resolved = join_all(endpoints.iter().map(|endpoint| self.addresses(operation, endpoint))).await;
+        for (endpoint, addresses) in endpoints.iter().zip(resolved) {
+            let target = Target { operation, endpoint, address: None, user, password: password.as_ref() };
+            match addresses {
+                Ok(all) => {
+                    questions.extend(all.into_iter().map(|address| self.ask(Target { address, ..target })))
+                }
+                Err(error) => answers.push(Err(error)),
             }
-            // `Denied` would end the calls that wait, such as an election.
-            Err(error) if error.kind() == ErrorKind::Denied && self.servers.may_be_rotating() => {
-                Err(Error::new(ErrorKind::Unavailable, operation).on(error.subject()).because(error.reason()))
-            }
-            Err(error) => Err(error),
         }
+        let is_writable = |found: &Result<Found, Error>| matches!(found, Ok(Found::Writable(_)));
+        answers.extend(
+            self.servers.search.ask_all(&*self.runtime, questions, *connect_timeout, is_writable).await,
+        );
+        Ok(answers)
     }
 
     /// The present password, unless `.pgpass` is to supply one for each server.
@@ -206,34 +256,39 @@ impl Dialer {
         Ok(Password::new(secret.expose().into(), source.origin().into()))
     }
 
-    /// As in libpq, each address of a host has its own try and its own `connect_timeout`.
-    async fn dial_host(&self, target: Target<'_>) -> Result<Connection, Error> {
-        let (Target { operation, endpoint, user, .. }, timeout) = (target, self.config().connect_timeout);
-        let late = || silent(operation, endpoint, timeout);
-        let addresses: Vec<_> = match endpoint {
-            Endpoint::Socket { .. } => vec![None],
-            Endpoint::Tcp { address, port, .. } => {
-                let found = self.servers.resolver.resolve(address, *port, timeout.min(LOOK_UP_TIMEOUT)).await;
-                let failed = |error| at(endpoint, ErrorKind::Unavailable, operation).because(error);
-                found.map_err(failed)?.into_iter().map(Some).collect()
-            }
-        };
-        let look_up = || passfile::password(&self.config().login, user, endpoint);
-        let of_passfile = target.password.is_none().then(look_up).flatten();
-        let password = target.password.or(of_passfile.as_ref());
-        let attempt = |address| -> Attempt<'_, Connection> {
-            let login = Box::pin(self.dial_primary(Target { address, password, ..target }));
-            Box::pin(async move { within(&*self.runtime, timeout, login).await.ok_or_else(late)? })
-        };
-        let attempts = addresses.into_iter().map(attempt).collect();
-        let found = first_success(&*self.runtime, attempts).await;
-        self.servers.has_used_passfile.fetch_or(found.is_ok() && of_passfile.is_some(), Ordering::Relaxed);
-        found.map_err(|failures| summary(operation, failures))
+    /// The addresses of a host, or `None` for a Unix socket.
+    async fn addresses(
+        &self,
+        operation: &'static str,
+        endpoint: &Endpoint,
+    ) -> Result<Vec<Option<SocketAddr>>, Error> {
+        let Endpoint::Tcp { address, port, .. } = endpoint else { return Ok(vec![None]) };
+        let timeout = self.config().connect_timeout.min(LOOK_UP_TIMEOUT);
+        let found = self.servers.resolver.resolve(address, *port, timeout).await;
+        let found = found.map_err(|error| at(endpoint, ErrorKind::Unavailable, operation).because(error))?;
+        Ok(found.into_iter().map(Some).collect())
     }
 
-    async fn dial_primary(&self, target: Target<'_>) -> Result<Connection, Error> {
+    fn ask<'a>(&'a self, target: Target<'a>) -> Question<'a, Result<Found, Error>> {
+        let (Target { operation, endpoint, user, .. }, timeout) = (target, self.config().connect_timeout);
+        let answer = async move {
+            let look_up = || passfile::password(&self.config().login, user, endpoint);
+            let of_passfile = target.password.is_none().then(look_up).flatten();
+            let password = target.password.or(of_passfile.as_ref());
+            let found =
+                within(&*self.runtime, timeout, Box::pin(self.examine(Target { password, ..target }))).await;
+            let found = found.ok_or_else(|| silent(operation, endpoint, timeout))??;
+            self.servers.has_used_passfile.fetch_or(of_passfile.is_some(), Ordering::Relaxed);
+            Ok(found)
+        };
+        Question::new(target.to_string(), Box::pin(answer))
+    }
+
+    async fn examine(&self, target: Target<'_>) -> Result<Found, Error> {
         const CHECK: &str = "select current_setting('transaction_read_only')::bool as is_read_only, \
                              current_setting('server_version_num')::int as version, \
+                             current_setting('primary_slot_name', true) as slot, \
+                             extract(epoch from pg_postmaster_start_time())::text as started, \
                              inet_client_addr(), inet_client_port(), inet_server_addr(), inet_server_port()";
         let (Target { operation, endpoint, .. }, mut connection) = (target, self.log_in(target).await?);
         let check = format!("{ON_PRIMARY} {CHECK}");
@@ -244,25 +299,63 @@ impl Dialer {
         else {
             return Err(malformed(operation, "it has no version"));
         };
-        // A server that sees both ends of this socket as they are has no pooler in front of it.
-        let end = |ip: &str, port: &str| {
-            let (ip, port) = (row.try_get::<_, IpAddr>(ip).ok()?, row.try_get::<_, i32>(port).ok()?);
-            Some(SocketAddr::new(ip.to_canonical(), port.try_into().ok()?))
-        };
-        let ends =
-            end("inet_client_addr", "inet_client_port").zip(end("inet_server_addr", "inet_server_port"));
-        let is_direct = connection.ends.is_some() && connection.ends == ends;
-        connection.needs_settings = AtomicBool::new(is_direct);
-        connection.prepared = self.config().prepares.unwrap_or(is_direct).then(Mutex::default);
         if version < VERSION_MIN {
             let reason = format!("it is PostgreSQL {}; upgrade it to 15 or later", version / 10_000);
             return Err(at(endpoint, ErrorKind::Incompatible, operation).because(reason));
         }
+        let end = |ip: &str, port: &str| {
+            let (ip, port) = (row.try_get::<_, IpAddr>(ip).ok()?, row.try_get::<_, i32>(port).ok()?);
+            Some(SocketAddr::new(ip.to_canonical(), port.try_into().ok()?))
+        };
+        let own_end = end("inet_server_addr", "inet_server_port");
+        // A balancer leads to several servers, and servers in containers can have the same address.
+        let address = own_end.map_or_else(|| target.to_string(), |own| format!("{target} to {own}"));
         if is_read_only {
             let reason = "it is read-only, as a replica is; name the primary in the url, or all servers";
-            return Err(at(endpoint, ErrorKind::Unavailable, operation).because(reason));
+            let query = format!("select from \"{}\".replication where $1 = any (addresses)", self.schema());
+            let named = connection.client.query_typed_opt(&query, &[(&address, Type::TEXT)]).await;
+            let slot = row.try_get("slot").unwrap_or_default();
+            let server = Demoted { address, slot, knows_no_successor: matches!(named, Ok(Some(_))) };
+            return Ok(Found::ReadOnly(
+                server,
+                at(endpoint, ErrorKind::Unavailable, operation).because(reason),
+            ));
         }
-        Ok(connection)
+        // A server that sees both ends of this socket as they are has no pooler in front of it.
+        let ends = end("inet_client_addr", "inet_client_port").zip(own_end);
+        let is_direct = connection.ends.is_some() && connection.ends == ends;
+        connection.needs_settings = AtomicBool::new(is_direct);
+        connection.prepared = self.config().prepares.unwrap_or(is_direct).then(Mutex::default);
+        connection.server =
+            self.identify(&connection, address).await.map_err(|it| translate(operation, endpoint, it))?;
+        connection.started = row.try_get("started").unwrap_or_default();
+        Ok(Found::Writable(Box::new(connection)))
+    }
+
+    fn schema(&self) -> &str {
+        self.servers.schema.get().unwrap_or(&self.config().schema)
+    }
+
+    /// Describes a writable server. It may refuse to say who it is, and may lack the store.
+    async fn identify(
+        &self,
+        connection: &Connection,
+        address: String,
+    ) -> Result<Candidate, tokio_postgres::Error> {
+        let ask = async |query: String| match connection.client.query_typed_opt(&query, &[]).await {
+            Err(error) if error.as_db_error().is_some() => Ok(None),
+            answer => answer,
+        };
+        let query = "select system_identifier, left(pg_walfile_name(pg_current_wal_insert_lsn()), 8) \
+                     from pg_control_system()";
+        let identity = ask(format!("{ON_PRIMARY} {query}")).await?.and_then(|row| {
+            let timeline = u32::from_str_radix(row.try_get(1).ok()?, 16).ok()?;
+            Some(Identity { system: row.try_get(0).ok()?, timeline })
+        });
+        let query = format!("select from \"{}\".replication where cardinality(members) > 2", self.schema());
+        let has_store = self.servers.schema.get().is_some();
+        let needs_majority = has_store && ask(format!("{ON_PRIMARY} {query}")).await?.is_some();
+        Ok(Candidate { address, identity, needs_majority })
     }
 
     /// Tries with and without TLS, in the order that libpq has for the `sslmode`.
@@ -364,6 +457,11 @@ impl Dialer {
             client,
             _close: signals.closed.clone().drop_guard(),
             signals,
+            server: Candidate::default(),
+            demoted: Vec::new(),
+            rival: None,
+            started: String::new(),
+            is_serving: AtomicBool::new(false),
             endpoint: endpoint.clone(),
             ends: None,
             needs_settings: AtomicBool::new(false),
@@ -376,6 +474,12 @@ impl Dialer {
 impl Connection {
     pub(crate) fn is_open(&self) -> bool {
         !self.signals.closed.is_cancelled()
+    }
+
+    /// Names the run of its server, the way to it, and the read-only servers that were seen beside it.
+    pub(crate) fn surroundings(&self) -> Vec<String> {
+        let demoted = self.demoted.iter().map(|it| format!("{it:?}"));
+        [self.started.clone(), self.server.address.clone()].into_iter().chain(demoted).collect()
     }
 
     /// Calls a procedure of the store in `schema`, by the statement `text`.
@@ -441,11 +545,12 @@ impl Signals {
     }
 }
 
-impl Drop for PassOver<'_> {
-    fn drop(&mut self) {
-        let Self(servers, at) = *self;
-        let next = (at + 1) % servers.config.endpoints.len();
-        servers.preferred.compare_exchange(at, next, Ordering::Relaxed, Ordering::Relaxed).ok();
+impl fmt::Display for Target<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.address {
+            Some(address) => address.fmt(f),
+            None => self.endpoint.fmt(f),
+        }
     }
 }
 

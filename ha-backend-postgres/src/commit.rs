@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use ha_core::Error;
 use ha_core::backend::{self, Attempt, CommitProtocol, lock};
+use ha_core::runtime::Instant;
 use ha_core::spi::{
     Capabilities, Committed, Entry, Key, Lineage, Listing, Operation, Order, Page, Revision, Stamp, Txn,
 };
@@ -55,6 +56,10 @@ impl CommitProtocol for PostgresSession {
 
     fn lineage(&self) -> Lineage {
         self.inner.lineage()
+    }
+
+    fn stepped_until(&self) -> Option<Instant> {
+        self.inner.stepped_until()
     }
 
     async fn plan(self: &Arc<Self>, txn: Txn) -> Result<Plan, Error> {

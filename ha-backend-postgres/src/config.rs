@@ -79,7 +79,9 @@ pub(crate) struct Login {
 /// What can take the place of the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Failover {
-    /// A standby that may lack the latest commits.
+    /// Any server. It serves only with evidence that its predecessor has stopped.
+    Auto,
+    /// A standby that may lack the latest commits, once the old primary has stopped.
     Async,
     /// Only a standby that has acknowledged each commit.
     Sync,
@@ -113,7 +115,12 @@ impl PostgresConfig {
         libpq.allow("target_server_type", &["primary", "master", "preferPrimary", "any"])?;
         libpq.allow("gssencmode", &["disable", "allow", "prefer"])?;
         let has_pooler = libpq.choice("pgbouncer", YES_OR_NO)?.unwrap_or(false);
-        let failovers = [("async", Failover::Async), ("sync", Failover::Sync), ("none", Failover::None)];
+        let failovers = [
+            ("auto", Failover::Auto),
+            ("async", Failover::Async),
+            ("sync", Failover::Sync),
+            ("none", Failover::None),
+        ];
         let timeout = if has_timeout_of_rails(url) {
             libpq.ignored.push("timeout");
             TIMEOUT
@@ -136,7 +143,7 @@ impl PostgresConfig {
             tls: Tls::new(&libpq, home, endpoints.iter().any(Endpoint::is_tcp))?,
             endpoints,
             schema: schema(options)?,
-            failover: options.choice("failover", &failovers)?.unwrap_or(Failover::Async),
+            failover: options.choice("failover", &failovers)?.unwrap_or(Failover::Auto),
             hold,
             timeout,
             connect_timeout: connect_timeout(&libpq)?.unwrap_or(timeout),

@@ -6,6 +6,9 @@ use ha_core::{Error, ErrorKind};
 
 use crate::config::Endpoint;
 
+/// The SQLSTATE of an answer that most members lack.
+pub(crate) const OUTVOTED: &str = "HA004";
+
 /// The error of an `operation` that failed at `endpoint`.
 pub(crate) fn translate(operation: &'static str, endpoint: &Endpoint, error: tokio_postgres::Error) -> Error {
     let (kind, reason) = match error.as_db_error() {
@@ -109,6 +112,8 @@ fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
         "53100" => advise(Unavailable, "make room on the disk of the server"),
         "25006" => advise(Unavailable, "the server is not the primary; name all servers in the url"),
         "HA002" => advise(Unavailable, "set synchronous_standby_names, or remove failover=sync from the url"),
+        "HA003" => advise(Unavailable, "try again"),
+        OUTVOTED => advise(Unavailable, "check that the standbys stream from this server, and keep up"),
         "55P03" => advise(Unavailable, "look in pg_locks for a transaction that holds a lock of the store"),
         "3F000" | "42P01" | "42704" | "42883" => advise(Unavailable, "was the schema of the store dropped?"),
         _ if ["22", "23", "42", "P0", "XX"].iter().any(|class| code.starts_with(class)) => {

@@ -6,6 +6,7 @@ use crate::client::{Dialer, ON_PRIMARY};
 use crate::config::{Endpoint, SslMode};
 use crate::error::malformed;
 use crate::schema;
+use crate::survey::{Standing, Survey};
 
 const EXAMINE: &str = "examine the server";
 
@@ -34,12 +35,21 @@ pub struct Examination {
     /// Whether the store has the routines of an earlier release. This release can use it only after
     /// its owner has connected, or has run [`upgrade_sql`](crate::PostgresConfig::upgrade_sql).
     pub needs_upgrade: bool,
+    /// How the store keeps one holder at a promotion. It is `None` until this release has installed it.
+    pub standing: Option<Standing>,
 }
 
 pub(crate) async fn primary(dialer: &Dialer) -> Result<Examination, Error> {
     let (config, connection) = (dialer.config(), dialer.dial(EXAMINE).await?);
-    let formats =
-        schema::formats(&connection, &schema::locate(&connection, config, EXAMINE).await?, EXAMINE).await?;
+    let located = schema::locate(&connection, config, EXAMINE).await?;
+    let needs_upgrade =
+        schema::formats(&connection, &located, EXAMINE).await?.map(|it| schema::is_outdated(&it));
+    let standing = match needs_upgrade {
+        Some(false) => {
+            Some(Survey::ask(&connection, config, EXAMINE, &located.schema, Vec::new()).await?.standing)
+        }
+        _ => None,
+    };
     let query = format!("{ON_PRIMARY} {REPLICATION}");
     let asking = connection.client.query_typed_one(&query, &[]);
     let row = connection.answer(EXAMINE, config.timeout, asking).await?;
@@ -56,7 +66,8 @@ pub(crate) async fn primary(dialer: &Dialer) -> Result<Examination, Error> {
         is_replicated: row.try_get(0).map_err(unreadable)?,
         allows_spare_standby,
         needs_each_standby: !names.is_empty() && !has_spare,
-        needs_upgrade: formats.is_some_and(|formats| schema::is_outdated(&formats)),
+        needs_upgrade: needs_upgrade == Some(true),
+        standing,
     })
 }
 

@@ -38,6 +38,8 @@
 //!   to fetch the changes. Without notifications they poll.
 //! * **Each call detects a server that may have lost data**: one that was restarted, promoted or
 //!   restored. The server then grants nothing until every lost grant has expired for its holder.
+//! * **A promoted server serves only with evidence** that its predecessor has stopped: a synchronous
+//!   standby, a majority of the members, or a read-only predecessor.
 //!
 //! [`docs/stores/postgres.md`](ha_core::manual) has the options, and what each kind of replication
 //! promises.
@@ -47,9 +49,9 @@
 //   wire, keys, call              rows on the wire; stored keys; the call of a procedure
 //   service_file, parameters      what the user says
 //   config, passfile              what it means
-//   error, tls, search            failures; the handshake; the order in which servers are tried
+//   error, tls, primary           failures; the handshake; the choice among writable servers
 //   client, pool                  connections to the primary; those of one session
-//   schema, examine               the SQL in `sql/`, its installation; what `hactl doctor` asks
+//   schema, survey, examine       the SQL in `sql/`; whether a server may serve; what `hactl doctor` asks
 //   page, step, take, txn, round  a transaction as typed rows; many of them in one call
 //   session                       one call; the renewal and the end of a session
 //   batch, read, watch, clock     commits, listings, watches, and the server's clock
@@ -67,18 +69,21 @@ mod examine;
 #[cfg(test)]
 mod fuzz_test;
 mod keys;
+#[cfg(test)]
+mod majority_test;
 mod moving;
 mod page;
 mod parameters;
 mod passfile;
 mod pool;
+mod primary;
 mod read;
 mod round;
 mod schema;
-mod search;
 mod service_file;
 mod session;
 mod step;
+mod survey;
 mod take;
 mod tls;
 mod txn;
@@ -88,3 +93,4 @@ mod wire;
 pub use backend::PostgresBackend;
 pub use config::PostgresConfig;
 pub use examine::Examination;
+pub use survey::Standing;

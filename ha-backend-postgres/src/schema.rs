@@ -11,10 +11,11 @@ use crate::config::PostgresConfig;
 use crate::error::malformed;
 
 /// The format that this release calls.
-const FORMAT: i32 = 4;
+const FORMAT: i32 = 5;
 
 const ROUTINES: &str = concat!(
     include_str!("sql/types.sql"),
+    include_str!("sql/replication.sql"),
     include_str!("sql/calls.sql"),
     include_str!("sql/sessions.sql"),
     include_str!("sql/reads.sql"),
@@ -46,8 +47,7 @@ impl PostgresConfig {
     }
 
     /// The SQL that upgrades the store of an earlier release, for its owner to run in one
-    /// transaction. Stop the processes of that release first. A
-    /// process runs it automatically if its role has the privileges.
+    /// transaction. A process runs it automatically if its role has the privileges.
     #[must_use]
     pub fn upgrade_sql(&self) -> String {
         let (begin, end) = (include_str!("sql/upgrade_begin.sql"), include_str!("sql/upgrade_end.sql"));
@@ -113,7 +113,7 @@ pub(crate) async fn ensure(
     let outdated = |cause: &str| {
         format!(
             "has the store of an earlier release, and {cause}; as its owner, run what \
-             `hactl postgres-schema --upgrade` prints, after you have stopped the processes of that release"
+             `hactl postgres-schema --upgrade` prints"
         )
     };
     let reason = match found {

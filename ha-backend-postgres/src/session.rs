@@ -7,22 +7,25 @@ use std::time::Duration;
 
 use ha_core::backend::{EndReason, Places, RollbackState, SessionContext, SessionNumber, lock};
 use ha_core::log;
-use ha_core::runtime::within;
-use ha_core::spi::{Lineage, Renewal, SessionId, SessionRequest};
+use ha_core::runtime::{Instant, within};
+use ha_core::spi::{Lineage, Renewal, Risk, SessionId, SessionRequest};
 use ha_core::{Error, ErrorKind};
 use tokio::sync::Notify;
 
 use crate::call::{Answer, Barrier, Body, Call, Caller, Status};
 use crate::client::{Connection, Dialer};
 use crate::config::{Failover, PostgresConfig};
-use crate::error::malformed;
+use crate::error::{OUTVOTED, malformed};
 use crate::keys::bigint;
 use crate::page::LowerBounds;
 use crate::pool::{Lent, Pool};
+use crate::primary::Primaries;
 use crate::schema;
+use crate::survey::{Standing, Survey};
 use crate::wire::{Argument, Fields, Mismatch, Record};
 
 pub(crate) const OPEN: &str = "open a session";
+const RENEW: &str = "renew the session";
 
 /// How long a forgotten holder may believe in its grant, for an observer that knows no ttl.
 const USUAL_TTL: Duration = Duration::from_secs(10);
@@ -59,6 +62,10 @@ pub(crate) struct SessionInner {
     /// Starts a wait for a user's transaction that keeps a session of the namespace from expiring.
     blocked_expiry: Notify,
     namespace: Arc<Namespace>,
+    /// The survey of the opening, which saves the first question about risks a request.
+    first_survey: Mutex<Option<Survey>>,
+    /// What the latest connection has told its server, until a call fails. Another one need not repeat it.
+    introduced: Mutex<Option<Vec<String>>>,
     /// Commits and reads take turns, so they need one connection together.
     turns: tokio::sync::Mutex<()>,
 }
@@ -89,6 +96,7 @@ impl SessionInner {
     ) -> Result<Self, Error> {
         let connection = dialer.dial(OPEN).await?;
         let schema = schema::ensure(&connection, dialer.config(), OPEN).await?;
+        dialer.servers.schema.get_or_init(|| schema.clone());
         let number = SessionNumber::from_random(request.runtime.random()).get();
         let context =
             SessionContext::new(SessionNumber::new(number).id(), request.ttl, Arc::clone(&request.runtime));
@@ -102,14 +110,20 @@ impl SessionInner {
             schema,
             blocked_expiry: Notify::new(),
             namespace,
+            first_survey: Mutex::default(),
+            introduced: Mutex::default(),
             turns: tokio::sync::Mutex::default(),
         };
         let ttl_micros = request.ttl.map(|ttl| bigint(ttl.as_nanos().div_ceil(1_000)));
         let mut call = session.call(OPEN, "open_session").with("id", request.ttl.map(|_| number));
         call.writes = ttl_micros.is_some();
-        session
-            .request::<()>(call.with("node", request.node.as_str()).with("ttl_micros", ttl_micros))
-            .await?;
+        let turn = session.turn(OPEN).await?;
+        if request.ttl.is_some() {
+            *lock(&session.first_survey) = Some(session.introduce(turn.connection(), OPEN).await?);
+        }
+        let answer =
+            turn.send(call.with("node", request.node.as_str()).with("ttl_micros", ttl_micros)).await?;
+        session.note_longest_ttl(&answer);
         Ok(session)
     }
 
@@ -124,6 +138,60 @@ impl SessionInner {
 
     pub(crate) fn lineage(&self) -> Lineage {
         lock(&self.namespace.history).lineage(self.context.now())
+    }
+
+    pub(crate) fn stepped_until(&self) -> Option<Instant> {
+        lock(&self.namespace.history).stepped_until()
+    }
+
+    pub(crate) async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        const EXAMINE: &str = "examine the store";
+        let ask = || async {
+            let turn = self.turn(EXAMINE).await?;
+            let survey = self.survey(turn.connection(), EXAMINE).await?;
+            // A new connection looks for evidence, and for another primary.
+            if survey.require_service(turn.connection(), EXAMINE).is_ok() {
+                turn.pass();
+            }
+            Ok(survey)
+        };
+        let first = lock(&self.first_survey).take();
+        let survey = match first {
+            Some(survey) => survey,
+            None => self.context.retry(EXAMINE, ask).await?,
+        };
+        Ok(survey.risks(self.config(), self.context.ttl()))
+    }
+
+    async fn survey(&self, connection: &Connection, operation: &'static str) -> Result<Survey, Error> {
+        let survey =
+            Survey::ask(connection, self.config(), operation, &self.schema, self.places.place(&[])).await?;
+        if survey.standing == Standing::NoMajority {
+            self.primaries().note_outvoted(&connection.server);
+        }
+        if matches!(survey.standing, Standing::NoMajority | Standing::Unconfirmed) {
+            self.pool.dialer.servers.search.forget_silence();
+        }
+        Ok(survey)
+    }
+
+    /// Tells the server of a new connection what the process has seen of the others. Fails unless it
+    /// serves sessions then.
+    async fn introduce(&self, connection: &Connection, operation: &'static str) -> Result<Survey, Error> {
+        let survey = self.survey(connection, operation).await?;
+        survey.require_service(connection, operation)?;
+        connection.is_serving.store(true, Ordering::Relaxed);
+        *lock(&self.introduced) = Some(connection.surroundings());
+        Ok(survey)
+    }
+
+    fn primaries(&self) -> &Primaries {
+        &self.pool.dialer.servers.primaries
+    }
+
+    fn note_longest_ttl(&self, answer: &Answer<Option<u64>>) {
+        let ttl = Duration::from_micros(answer.body.unwrap_or(0));
+        lock(&self.namespace.history).saw_ttl(ttl, self.context.now());
     }
 
     /// Begins a call of `procedure`.
@@ -168,40 +236,76 @@ impl SessionInner {
         lane: Lane,
         call: Call,
     ) -> Result<Answer<B>, Error> {
-        let (failover, operation) = (self.config().failover, call.operation);
-        let hold = Some(call.known.longest_ttl()).filter(|ttl| !ttl.is_zero()).unwrap_or(USUAL_TTL);
-        let caller = Argument::new(Caller {
-            space: self.places.place(&[]),
-            session: Some(self.number).filter(|_| self.context.ttl().is_some() && operation != OPEN),
-            generation: bigint(call.known.generation()),
-            revision: bigint(call.known.revision()),
-            hold: bigint(hold.as_micros()),
-            barrier: match failover {
-                Failover::Async if !call.writes => Barrier::Nothing,
-                Failover::Async | Failover::None => Barrier::Disk,
-                Failover::Sync => Barrier::Standby,
-            },
-            lane: self.namespace.lanes.wrapping_add(lane as i64),
-            work_sets: &call.work_sets,
-        });
+        let (barrier, operation) = (self.barrier(&call), call.operation);
+        let is_checked = matches!(barrier, Barrier::Recorded | Barrier::DiskAndRecorded);
+        if is_checked && self.primaries().is_replaced(&connection.server) {
+            let reason = "another server has taken its place; try again";
+            return Err(connection.error(ErrorKind::Unavailable, operation).because(reason));
+        }
+        if is_checked && !connection.is_serving.load(Ordering::Relaxed) {
+            if *lock(&self.introduced) == Some(connection.surroundings()) {
+                connection.is_serving.store(true, Ordering::Relaxed);
+            } else {
+                Box::pin(self.introduce(connection, operation)).await?;
+            }
+        }
+        let caller = self.caller(&call, barrier, lane);
         let arguments: Vec<_> = std::iter::once(&caller).chain(&call.arguments).collect();
         connection.signals.has_skipped_standby.store(false, Ordering::SeqCst);
+        let sent = self.context.now();
         let calling = connection.call(&self.schema, call.text(&self.schema), &arguments);
-        let row = connection.answer(operation, call.timeout, calling).await?;
+        let row = connection.answer(operation, call.timeout, calling).await.inspect_err(|error| {
+            *lock(&self.introduced) = None;
+            if schema::code(error).is_some_and(|state| state.code() == OUTVOTED) {
+                self.primaries().note_outvoted(&connection.server);
+            }
+        })?;
         // A cancelled wait for the standby ends in a success with a warning.
-        if failover == Failover::Sync && connection.signals.has_skipped_standby.load(Ordering::SeqCst) {
+        let may_need_standby = is_checked || matches!(barrier, Barrier::Standby);
+        if may_need_standby && connection.signals.has_skipped_standby.load(Ordering::SeqCst) {
             return Err(connection
                 .error(ErrorKind::Unavailable, operation)
                 .because("the server has warned that it did not wait for its standby; is that connected?"));
         }
-        self.learn(operation, &row)
+        let answer = self.learn(operation, sent, &row)?;
+        if is_checked && (operation == OPEN || operation == RENEW) {
+            self.primaries().note_serving(&connection.server);
+        }
+        Ok(answer)
+    }
+
+    fn barrier(&self, call: &Call) -> Barrier {
+        // An observer takes no grant, and has to see a server that serves no session.
+        let is_observer = self.context.ttl().is_none();
+        match self.config().failover {
+            Failover::Auto if !is_observer && call.writes => Barrier::DiskAndRecorded,
+            Failover::Auto if !is_observer => Barrier::Recorded,
+            Failover::Auto | Failover::Async if !call.writes => Barrier::Nothing,
+            Failover::Auto | Failover::Async | Failover::None => Barrier::Disk,
+            Failover::Sync => Barrier::Standby,
+        }
+    }
+
+    fn caller(&self, call: &Call, barrier: Barrier, lane: Lane) -> Argument {
+        let hold = Some(call.known.longest_ttl()).filter(|ttl| !ttl.is_zero()).unwrap_or(USUAL_TTL);
+        Argument::new(Caller {
+            space: self.places.place(&[]),
+            session: Some(self.number).filter(|_| self.context.ttl().is_some() && call.operation != OPEN),
+            generation: bigint(call.known.generation()),
+            revision: bigint(call.known.revision()),
+            hold: bigint(hold.as_micros()),
+            barrier,
+            lane: self.namespace.lanes.wrapping_add(lane as i64),
+            work_sets: &call.work_sets,
+        })
     }
 
     pub(crate) async fn renew(&self) -> Result<Renewal, Error> {
         let (kept_from, needed_from) = lock(&self.receipts).needless();
-        let call = self.call("renew the session", "renew_session");
+        let call = self.call(RENEW, "renew_session");
         let call = call.with("needless_from", kept_from).with("needed_from", needed_from);
-        let answer = self.beside_requests(Lane::Renewals, call).await?;
+        let answer = self.turn_beside_requests(RENEW, Lane::Renewals).await?.send(call).await?;
+        self.note_longest_ttl(&answer);
         lock(&self.receipts).kept_from = needed_from;
         Ok(Renewal::new(answer.lineage))
     }
@@ -257,19 +361,29 @@ impl SessionInner {
     }
 
     /// Reads an answer, and follows its status.
-    fn learn<B: Body>(&self, operation: &'static str, row: &tokio_postgres::Row) -> Result<Answer<B>, Error> {
-        let read = || -> Result<(Status, B), Mismatch> {
+    fn learn<B: Body>(
+        &self,
+        operation: &'static str,
+        sent: Instant,
+        row: &tokio_postgres::Row,
+    ) -> Result<Answer<B>, Error> {
+        let read = || -> Result<(Status, B, u64), Mismatch> {
             let Record(answer) = row.try_get(0).map_err(Mismatch::new)?;
             let mut fields = Fields::of(answer)?;
-            Ok((fields.read("status")?, B::read(&mut fields)?))
+            Ok((fields.read("status")?, B::read(&mut fields)?, fields.read("time")?))
         };
-        let (status, body) = read().map_err(|mismatch| malformed(operation, mismatch))?;
+        let (status, body, time) = read().map_err(|mismatch| malformed(operation, mismatch))?;
         let hold = Duration::from_micros(status.hold_micros);
         let (revision, now) = (status.revision.as_u64(), self.context.now());
-        let Some(lineage) = lock(&self.namespace.history).follow(status.generation, revision, hold, now)
-        else {
-            return Err(Error::new(ErrorKind::Unavailable, operation)
-                .because("the answer is from before a restart or a failover of the server; try again"));
+        let lineage = {
+            let mut history = lock(&self.namespace.history);
+            history.saw_clock(status.generation, hold, Duration::from_micros(time), sent, now);
+            history.follow(status.generation, revision, hold, now)
+        };
+        let Some(lineage) = lineage else {
+            return Err(Error::new(ErrorKind::Unavailable, operation).because(
+                "the answer is from before a restart, a failover or a step of the server's clock; try again",
+            ));
         };
         if status.is_lost {
             self.context.end().set(EndReason::Lost);

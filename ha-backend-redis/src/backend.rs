@@ -8,14 +8,15 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::backend::{
-    CheckedSession, LookUpMark, Resolver, SessionContext, SessionProtocol, check_ttl, commit, lock,
+    CheckedSession, LookUpMark, Resolver, SessionContext, SessionProtocol, check_ttl, commit, least_hold,
+    lock,
 };
 use ha_core::log;
 use ha_core::runtime::{Backoff, Runtime};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Name, OpenSession, Outcome, Page, Renewal, Scope, Session, SessionId, SessionRequest, StoreCondition,
-    Txn, WatchStream, WatchTarget,
+    Name, OpenSession, Outcome, Page, Renewal, Risk, Scope, Session, SessionId, SessionRequest,
+    StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
 use crate::client::{Channel, Client};
@@ -115,7 +116,7 @@ impl Backend for RedisBackend {
         self.config.check()?;
         check_ttl(&self.capabilities, request.ttl)?;
         let Namespace { history, topology } = self.namespace_state(&request.namespace);
-        history.expect_ttl(self.config.hold.max(request.ttl.unwrap_or_default()));
+        history.expect_ttl(least_hold(self.config.hold).max(request.ttl.unwrap_or_default()));
         let session = open(&self.config, &self.resolver, history, topology, request).await?;
         let session = RedisSession::new(session, Arc::clone(&self.capabilities));
         Ok(Arc::new(CheckedSession::new(Arc::new(session))))
@@ -201,6 +202,20 @@ impl SessionProtocol for RedisSession {
         let read =
             || async { crate::condition::read(&self.inner).await.map_err(|it| it.into_error(operation)) };
         self.inner.retry(operation, read).await
+    }
+
+    async fn risks(self: &Arc<Self>) -> Result<Vec<Risk>, Error> {
+        let operation = "examine the store";
+        let (session, ttl) = (&self.inner, self.inner.context.ttl());
+        let hold = session.config().hold;
+        // The opening has told the longest ttl on record, so a fleet with one ttl needs no request.
+        if ttl.is_some_and(|ttl| session.history.known().hold <= micros(least_hold(hold).max(ttl))) {
+            return Ok(Vec::new());
+        }
+        let call = Call::new(Script::Ttls, session.caller());
+        let answer = session.retry(operation, || session.request(operation, &call)).await?;
+        let ttls = answer.ttls().map_err(|failure| failure.into_error(operation))?;
+        Ok(Vec::from_iter(ttls.risk(hold, ttl)))
     }
 
     fn move_hooks(self: &Arc<Self>) -> Option<Arc<dyn MoveHooks>> {
@@ -293,6 +308,7 @@ async fn attempt(session: &SessionInner, request: &SessionRequest, since: LookUp
     if answer.status == Status::Taken {
         return Err(Failure::new(FailureKind::Refused, "a session has the same id by chance"));
     }
+    session.history.saw_ttl(answer.longest_ttl(), session.now());
     warn_of_hold(session, &answer, request);
     Ok(())
 }

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 
 use ha_core::backend::{Attempt, CommitProtocol, EndReason, OpSlot, OpSlots, fence_off, lock};
 use ha_core::log;
+use ha_core::runtime::Instant;
 use ha_core::spi::{
     Capabilities, Committed, Conflict, Entry, Key, Lineage, Listing, Operation, Outcome, Page, Revision,
     Stamp, Txn, Wanted,
@@ -65,6 +66,10 @@ impl CommitProtocol for RedisSession {
 
     fn lineage(&self) -> Lineage {
         self.inner.lineage()
+    }
+
+    fn stepped_until(&self) -> Option<Instant> {
+        self.inner.history.stepped_until()
     }
 
     async fn plan(self: &Arc<Self>, txn: Txn) -> Result<PendingTxn, Error> {

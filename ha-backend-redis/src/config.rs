@@ -30,7 +30,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
 /// | `?failover=none` | [`without_failover`](Self::without_failover) | `async`: another server may take over the name |
 /// | `?prefix=ha` | [`prefix`](Self::prefix) | `ha`: all keys begin with it |
 /// | `?timeout=1s` | [`timeout`](Self::timeout) | 1 s for each attempt of a request |
-/// | `?hold=60s` | [`recovery_hold`](Self::recovery_hold) | the longest ttl known |
+/// | `?hold=60s` | [`recovery_hold`](Self::recovery_hold) | 10 s, or a longer ttl that is known |
 /// | `?first_use=grant` | [`trust_first_use`](Self::trust_first_use) | a namespace that is not there may have been lost |
 /// | `?eviction=accept` | [`accept_eviction`](Self::accept_eviction) | a server that evicts any key is refused |
 /// | `?ca=`, `?cert=`, `?key=`, `?domain=` | [`tls`](Self::tls) | with `rediss…:` the certificate authorities of the system |

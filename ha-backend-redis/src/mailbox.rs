@@ -96,6 +96,10 @@ impl Reader {
                 () = session.dispatcher.lost(position.serial) => return Ok(()),
             };
             self.has_read = true;
+            // A step of the clock ends sessions early. The check notices one, and voids the mailbox.
+            if records.last().is_some_and(|it| session.history.may_follow_step(it.revision, session.now())) {
+                self.check(&channel).await?;
+            }
             records.iter().for_each(|record| self.dispatch(position.serial, record));
             if self.pace.is_due(&records, session.now()) {
                 within(&**session.runtime(), Pace::PAUSE, session.dispatcher.watches_an_entry()).await;

@@ -34,8 +34,27 @@ impl History {
 
     /// Learns from an answer that arrives `now`, and returns its lineage. `None` means that its
     /// generation is over: the server was cut off, or the answer is late.
-    pub(crate) fn learn(&self, answer: &Answer, now: Instant) -> Option<Lineage> {
-        lock(&self.0).follow(answer.generation, answer.revision, answer.hold, now)
+    pub(crate) fn learn(&self, answer: &Answer, sent: Instant, now: Instant) -> Option<Lineage> {
+        let mut state = lock(&self.0);
+        state.saw_clock(answer.generation, answer.hold, Duration::from_micros(answer.now), sent, now);
+        state.follow(answer.generation, answer.revision, answer.hold, now)
+    }
+
+    /// Notes the longest ttl in the answer to an opening or a renewal.
+    pub(crate) fn saw_ttl(&self, ttl: Duration, now: Instant) {
+        lock(&self.0).saw_ttl(ttl, now);
+    }
+
+    /// Whether a change at `revision` may follow from a step of the server's clock. A revision is at
+    /// least the time of its change.
+    pub(crate) fn may_follow_step(&self, revision: u64, now: Instant) -> bool {
+        let state = *lock(&self.0);
+        state.step_to(Duration::from_micros(revision), now).is_some()
+            || state.lineage(now).hold_until().is_some()
+    }
+
+    pub(crate) fn stepped_until(&self) -> Option<Instant> {
+        lock(&self.0).stepped_until()
     }
 
     /// The lineage of an answer that is given `now`.

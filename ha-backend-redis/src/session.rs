@@ -48,7 +48,7 @@ pub(crate) struct SessionInner {
     /// Renewals have a connection of their own, so that no large request is in front of them.
     pub(crate) renewals: LazyChannel,
     pub(crate) expiry: ExpiryTimer,
-    history: Arc<History>,
+    pub(crate) history: Arc<History>,
     /// A task is ending the session on the server, and sets the end afterwards.
     pub(crate) is_closing: AtomicBool,
 }
@@ -145,9 +145,10 @@ impl SessionInner {
         call: &Call,
         limit: Duration,
     ) -> Result<Answer, Failure> {
+        let sent = self.now();
         let answer = self.client.call(channel, call, self.history.known(), limit).await?;
         let now = self.now();
-        let Some(lineage) = self.history.learn(&answer, now) else {
+        let Some(lineage) = self.history.learn(&answer, sent, now) else {
             // The server may be a primary that was replaced and does not know it.
             channel.leave();
             let reason = format_args!("the answer is of the older generation {}", answer.generation);
@@ -205,6 +206,7 @@ impl SessionInner {
             self.context.end().check(RENEW)?;
             match answered {
                 Ok(answer) if answer.status == Status::Done => {
+                    self.history.saw_ttl(answer.longest_ttl(), self.now());
                     upkeep.inspect(|upkeep| self.dispatcher.kept(upkeep, answer.kept(), self.now()));
                     return Ok(Renewal::new(self.lineage()));
                 }

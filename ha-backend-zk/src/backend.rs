@@ -12,8 +12,8 @@ use ha_core::backend::{
 use ha_core::runtime::{Backoff, Instant, Runtime, within};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Outcome, Page, Renewal, Scope, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream,
-    WatchTarget,
+    Outcome, Page, Renewal, Risk, Scope, Session, SessionId, SessionRequest, StoreCondition, Txn,
+    WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::sync::OnceCell;
@@ -29,6 +29,7 @@ use crate::read::page::PageRead;
 use crate::rollback::RollbackDetector;
 use crate::session::history::{History, Sweeps};
 use crate::session::{Opened, SessionInner, write_proof};
+use crate::strangers::Strangers;
 use crate::watch;
 
 const OPEN: &str = "open a session";
@@ -56,6 +57,7 @@ static CAPABILITIES: LazyLock<Capabilities> = LazyLock::new(|| {
     capabilities.expiry_slack = Duration::from_millis(4_500);
     // The backend does not trust a session that a restored backup still knows.
     capabilities.sessions_outlive_discontinuity = false;
+    capabilities.revisions_restart = true;
     capabilities.entries_advised = Some(100_000);
     capabilities.lists_collections = true;
     capabilities.has_clock = true;
@@ -77,6 +79,7 @@ pub struct ZkBackend {
     resolver: Resolver,
     /// The tick of the ensemble, if a member has told it.
     tick: Arc<OnceCell<Option<Duration>>>,
+    strangers: Arc<Strangers>,
 }
 
 impl ZkBackend {
@@ -90,10 +93,11 @@ impl ZkBackend {
             rollback: Arc::new(rollback),
             resolver: Resolver::default(),
             tick: Arc::default(),
+            strangers: Arc::default(),
         }
     }
 
-    /// Whether a server of the ensemble has a release that can lose data, so that two processes can
+    /// Whether an ensemble has a server whose release can lose data, so that two processes can
     /// hold the same lock. It is `None` unless one server reports such a release, or all servers
     /// report their release.
     ///
@@ -197,6 +201,7 @@ impl ZkBackend {
             rollback: Arc::clone(&self.rollback),
             deadline: proven + granted,
             connection,
+            accepts_any_release: self.config.accepts_any_release,
             layout,
             history: History::new(history, baseline),
             sweeps,
@@ -204,6 +209,15 @@ impl ZkBackend {
             generation,
             watcher,
         })
+    }
+
+    async fn start(&self, opened: Opened) -> Result<Arc<dyn Session>, Error> {
+        let settings = Arc::clone(&opened.settings);
+        let session = SessionInner::start(opened);
+        let checked = Arc::new(CheckedSession::new(Arc::clone(&session)));
+        let refusal = Box::pin(self.strangers.refuse(&session, &settings)).await;
+        refusal.inspect_err(|_| session.end(EndReason::Closed))?;
+        Ok(checked)
     }
 
     /// Refuses a ttl that the servers do not grant, or cannot keep. An observer has none.
@@ -250,7 +264,7 @@ impl Backend for ZkBackend {
         loop {
             let settings = Arc::new(settings.with_login(&self.config.login, &request.runtime).await?);
             let failure = match self.try_open(&settings, &request, give_up).await {
-                Ok(opened) => return Ok(Arc::new(CheckedSession::new(SessionInner::start(opened)))),
+                Ok(opened) => return self.start(opened).await,
                 Err(OpenError::Final(error)) => return Err(error),
                 Err(OpenError::Failed(failure)) => failure,
             };
@@ -298,6 +312,13 @@ impl SessionProtocol for SessionInner {
 
     async fn condition(self: &Arc<Self>) -> Result<Option<StoreCondition>, Error> {
         self.retry_read("examine the store", || self.read_condition()).await
+    }
+
+    async fn risks(self: &Arc<Self>) -> Result<Vec<Risk>, Error> {
+        if self.accepts_any_release {
+            return Ok(Vec::new());
+        }
+        Ok(Vec::from_iter(ensemble::risk(&self.settings, self.settings.silence).await))
     }
 
     async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {

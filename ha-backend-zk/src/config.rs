@@ -19,8 +19,19 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Far more than the longest time between two renewals, which is four hours.
 const DEFAULT_FORGET_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
 /// The options of a URL.
-const OPTIONS: &[&str] =
-    &["acl", "auth", "ca", "cert", "client", "forget_after", "hold", "key", "principal", "timeout"];
+const OPTIONS: &[&str] = &[
+    "acl",
+    "auth",
+    "ca",
+    "cert",
+    "client",
+    "forget_after",
+    "hold",
+    "key",
+    "principal",
+    "release",
+    "timeout",
+];
 
 const CONFIGURE: &str = "configure ZooKeeper";
 
@@ -32,6 +43,7 @@ pub struct ZkConfig {
     timeout: Duration,
     pub(crate) recovery_hold: Option<Duration>,
     pub(crate) forget_after: Duration,
+    pub(crate) accepts_any_release: bool,
     pub(crate) login: Login<PasswordSource>,
     access: Option<Access>,
     tls: Option<ZkTls>,
@@ -60,6 +72,7 @@ impl ZkConfig {
             timeout: DEFAULT_TIMEOUT,
             recovery_hold: None,
             forget_after: DEFAULT_FORGET_AFTER,
+            accepts_any_release: false,
             login: Login::Anonymous,
             access: None,
             tls: None,
@@ -98,6 +111,8 @@ impl ZkConfig {
             config = config.timeout(timeout)?;
         }
         config.recovery_hold = options.duration("hold")?;
+        config.accepts_any_release =
+            options.choice("release", &[("sound", false), ("any", true)])? == Some(true);
         config.forget_after = options.duration("forget_after")?.unwrap_or(DEFAULT_FORGET_AFTER);
         if url.scheme().is_tls() {
             let (ca, certificate, key) = (options.path("ca"), options.path("cert"), options.path("key"));
@@ -145,6 +160,14 @@ impl ZkConfig {
     #[must_use]
     pub fn recovery_hold(mut self, hold: Duration) -> Self {
         self.recovery_hold = Some(hold);
+        self
+    }
+
+    /// Accepts an ensemble before ZooKeeper 3.9.4. It can lose data when its leader changes, and a grant
+    /// can then have two holders.
+    #[must_use]
+    pub fn accept_any_release(mut self) -> Self {
+        self.accepts_any_release = true;
         self
     }
 

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use ha_core::log;
+use ha_core::spi::{Risk, RiskKind};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -35,9 +35,29 @@ async fn ask_host(settings: &Settings, host: &str, word: &str) -> Answers {
     Answers { host: host.to_owned(), texts: texts.collect() }
 }
 
-/// Whether the answer to `srvr` names a release that can lose data.
+/// Whether the answer to `srvr` is that of an ensemble whose release can lose data. A single server has
+/// no other to diverge from.
 pub(crate) fn can_lose_data(description: &str) -> Option<bool> {
-    release(description).map(|release| release < SOUND)
+    release(description).map(|release| release < SOUND && !description.contains("Mode: standalone"))
+}
+
+/// The risk of an ensemble that can lose data, as the first server that names its release shows it.
+pub(crate) async fn risk(settings: &Settings, patience: Duration) -> Option<Risk> {
+    let resolving = Vec::from_iter(settings.servers.iter().map(|host| settings.resolve(host, patience)));
+    let mut asking = JoinSet::new();
+    for server in pipeline(resolving).await.into_iter().flatten().flatten() {
+        let settings = settings.clone();
+        asking.spawn(async move { timeout(patience, ask(&settings, &server, "srvr")).await.ok()?.ok() });
+    }
+    loop {
+        let Ok(Some(description)) = asking.join_next().await? else { continue };
+        let Some([major, minor, patch]) = release(&description) else { continue };
+        let message = format!(
+            "an ensemble of ZooKeeper {major}.{minor}.{patch} can lose data when its leader changes, and a grant \
+             can then have two holders; run 3.9.4 or later, or accept that with release=any in the url"
+        );
+        return can_lose_data(&description)?.then(|| Risk::new(RiskKind::UnsafeStore, message));
+    }
 }
 
 /// Counts the voting servers in the znode `/zookeeper/config`. It is empty on a single server.
@@ -45,8 +65,7 @@ pub(crate) fn voters(config: &[u8]) -> usize {
     String::from_utf8_lossy(config).matches(":participant").count().max(1)
 }
 
-/// Warns of a release that can lose data, and returns the tick of the ensemble. A server that tells
-/// neither is accepted as it is.
+/// Returns the tick of the ensemble. A server that does not tell it is accepted as it is.
 pub(crate) async fn inspect_servers(settings: &Settings) -> Option<Duration> {
     if settings.tls.is_some() {
         // Each process would cost each server two more handshakes.
@@ -58,24 +77,12 @@ pub(crate) async fn inspect_servers(settings: &Settings) -> Option<Duration> {
         Vec::from_iter(settings.servers.iter().map(|host| settings.resolve(host, settings.silence)));
     for server in pipeline(resolving).await.into_iter().flatten().flatten() {
         let settings = settings.clone();
-        asking.spawn(async move {
-            let (description, conf) =
-                tokio::join!(ask(&settings, &server, "srvr"), ask(&settings, &server, "conf"));
-            (server, release(&description.unwrap_or_default()), tick(&conf.unwrap_or_default()))
-        });
+        asking.spawn(async move { ask(&settings, &server, "conf").await });
     }
     loop {
-        let Ok((server, release, tick)) = asking.join_next().await? else { continue };
-        if let Some([major, minor, patch]) = release.filter(|release| *release < SOUND) {
-            log::warn!(
-                %server,
-                version = format_args!("{major}.{minor}.{patch}"),
-                "ZooKeeper {major}.{minor}.{patch} can lose data when its leader changes, and then two \
-                 processes can hold the same lock; run 3.9.4 or later"
-            );
-        }
-        if release.is_some() || tick.is_some() {
-            return tick;
+        let Ok(Ok(conf)) = asking.join_next().await? else { continue };
+        if !conf.is_empty() && !conf.contains("not currently serving") {
+            return tick(&conf);
         }
     }
 }

@@ -71,6 +71,7 @@ pub mod raw;
 mod read;
 mod rollback;
 mod session;
+mod strangers;
 mod txn;
 mod watch;
 

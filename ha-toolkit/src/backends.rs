@@ -131,7 +131,7 @@ mod tests {
     #[test]
     fn postgres_is_opened_without_connecting_and_promises_what_its_url_says() {
         for (text, is_exclusive) in
-            [("postgresql://u:trustno1@h/db", false), ("postgres://h?failover=sync", true)]
+            [("postgresql://u:trustno1@h/db", true), ("postgres://h?failover=async", false)]
         {
             let opened = open(&StoreUrl::parse(text).unwrap()).unwrap();
             assert_eq!(opened.capabilities().exclusive_in_failover, is_exclusive, "{text}");

@@ -25,6 +25,7 @@ mod proxies;
 mod released;
 mod renewals;
 mod restore;
+mod revoked;
 mod rotation;
 mod security;
 mod site;
@@ -63,6 +64,7 @@ fn main() -> ExitCode {
         compaction::TESTS,
         dropped::TESTS,
         ended::TESTS,
+        revoked::TESTS,
         rotation::TESTS,
         security::TESTS,
         space::TESTS,

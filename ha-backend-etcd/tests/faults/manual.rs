@@ -47,7 +47,9 @@ async fn a_holder_outlasts_the_recovery_of_a_full_store() {
             "",
         )
     };
-    operator.does(&format!("compact {}", held.token()));
+    let fields = operator.does("get none -w fields");
+    let revision = fields.lines().find_map(|line| line.strip_prefix("\"Revision\" : ")).unwrap();
+    operator.does(&format!("compact {revision}"));
     let leader = etcd.leader();
     at(leader + 1, &["defrag"]);
     at(leader + 2, &["defrag"]);

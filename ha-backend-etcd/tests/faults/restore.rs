@@ -16,6 +16,7 @@ use super::operator::{Operator, ROOT, etcdctl, protect, put};
 use super::site;
 
 pub(crate) const TESTS: &[Test] = &[
+    ("restore::tokens_grow_after_the_store_has_come_back_empty", emptied),
     ("restore::a_restored_backup_ends_all_grants_and_no_token_comes_again", restored),
     ("restore::a_process_that_logged_in_before_gets_over_a_restored_backup", logged_in),
     ("restore::a_process_without_a_session_gets_over_a_restored_backup", away),
@@ -183,6 +184,15 @@ fn one_lost() {
         for node in [node, other] {
             node.shutdown(Duration::from_secs(10)).await.unwrap();
         }
+    });
+}
+
+fn emptied() {
+    let etcd = site::start(Etcd::builder());
+    site::TESTBED.empty_the_store(&etcd, || {
+        etcd.member(0).kill();
+        std::fs::remove_dir_all(etcd.member(0).data()).unwrap();
+        etcd.member(0).start();
     });
 }
 

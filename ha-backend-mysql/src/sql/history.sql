@@ -1,4 +1,4 @@
--- Detects rollbacks, and ends expired sessions. Each call begins with `hatk_enter_v1`.
+-- Detects rollbacks, and ends expired sessions. Each call begins with `hatk_enter_v2`.
 --
 -- No procedure sends a row while it holds a lock, so a client that stops reading blocks no other.
 -- The errors 45001 to 45004 are listed in `error.rs`.
@@ -6,16 +6,16 @@
 -- What identifies this run of this server, and this incarnation of the tables. A promoted replica and
 -- another node of Galera differ in `server`, a restart in `started`, a restored dump in `installed`.
 -- The last one is slow to read, so only calls that write read it.
-create procedure hatk_witness_v1(with_tables boolean, out server varbinary(1024), out started bigint,
+create procedure hatk_witness_v2(with_tables boolean, out server varbinary(1024), out started bigint,
     out installed bigint) sql security invoker
 begin
     set server = concat_ws(' ', @@server_id, @@hostname, @@port, @@datadir);
     set started = (uuid_short() >> 24) & 4294967295;
-    if with_tables then call hatk_installed_v1(installed); end if;
+    if with_tables then call hatk_installed_v2(installed); end if;
 end;
 
 -- When the table of entries was created. Within a transaction, that holds until its end.
-create procedure hatk_installed_v1(out installed bigint) sql security invoker
+create procedure hatk_installed_v2(out installed bigint) sql security invoker
 begin
     -- This takes the lock that `drop table` waits for.
     do (select 1 from hatk_entry limit 0);
@@ -25,12 +25,12 @@ end;
 
 -- Whether the store names this server. `started` counts up by one after 16 million uses of
 -- `uuid_short`, so a value before the takeover is no restart.
-create procedure hatk_is_own_v1(with_tables boolean, out is_own boolean, out since bigint, out was_new boolean)
+create procedure hatk_is_own_v2(with_tables boolean, out is_own boolean, out since bigint, out was_new boolean)
 sql security invoker
 begin
     declare own_server varbinary(1024);
     declare own_start, own_tables, stored_format bigint;
-    call hatk_witness_v1(with_tables, own_server, own_start, own_tables);
+    call hatk_witness_v2(with_tables, own_server, own_start, own_tables);
     select
         coalesce(max(server = own_server and installed = coalesce(own_tables, installed)
             and (own_start = started or own_start between started and claimed div 1000000 - 1)), false),
@@ -41,35 +41,52 @@ begin
     end if;
 end;
 
--- Takes the store over. A process calls this if none of its hosts is named by the store.
-create procedure hatk_claim_v1() sql security invoker
+-- Takes the store over, if this is still the server `probed`. A process calls this if none of its hosts
+-- is named by the store.
+--
+-- The server serves sessions too if it is the recorded primary, or if that one is `stopped`.
+create procedure hatk_claim_v2(probed varbinary(1024), in_origin bigint, in_server varbinary(200),
+    in_cluster varbinary(200), stopped varbinary(200), is_safe boolean) sql security invoker
 begin
     declare own_server varbinary(1024);
     declare own_start, own_tables, since, now bigint;
-    declare is_own, was_new boolean;
+    declare is_own, was_new, is_known, succeeds boolean;
     declare exit handler for sqlexception begin rollback; resignal; end;
     if @@read_only not in ('0', 'OFF') then
         signal sqlstate '45000' set mysql_errno = 45002, message_text = 'the server is read-only';
     end if;
-    call hatk_witness_v1(true, own_server, own_start, own_tables);
+    call hatk_witness_v2(true, own_server, own_start, own_tables);
+    if own_server <> probed then
+        signal sqlstate '45000' set mysql_errno = 45003, message_text = 'a proxy has changed the server';
+    end if;
     set now = $now;
     set transaction isolation level read committed;
     start transaction;
     -- This also locks the row.
     insert into hatk_store values (1, 1, own_server, own_start, own_tables, now, true, 0)
     on duplicate key update id = id;
-    call hatk_is_own_v1(true, is_own, since, was_new);
-    if not is_own then
-        update hatk_store set promotions = promotions + 1 where id = 1 and server <> own_server;
+    insert into hatk_primary values (1, in_origin, in_server, in_cluster, 0, false) on duplicate key update id = id;
+    select server = in_server or (cluster <> '' and cluster = in_cluster), server <=> stopped
+    into is_known, succeeds from hatk_primary where id = 1;
+    call hatk_is_own_v2(true, is_own, since, was_new);
+    -- The hold of a successor begins now, even if it has taken the store over before.
+    if not is_own or (succeeds and not is_known) then
+        update hatk_store set promotions = promotions + 1
+        where id = 1 and if(is_known, server <> own_server, succeeds);
         update hatk_store set server = own_server, started = own_start, installed = own_tables,
             claimed = greatest(claimed + 1, now), is_first = false
+        where id = 1;
+    end if;
+    if is_known or succeeds then
+        update hatk_primary set server = in_server, cluster = in_cluster, is_accepted = is_accepted or is_safe,
+            claimed = (select claimed from hatk_store where id = 1)
         where id = 1;
     end if;
     commit;
 end;
 
 -- Ends a session, and deletes its entries at one revision. The caller has locked the head row.
-create procedure hatk_delete_session_v1(in_space varbinary(200), ended bigint) sql security invoker
+create procedure hatk_delete_session_v2(in_space varbinary(200), ended bigint) sql security invoker
 begin
     declare next bigint;
     delete from hatk_session where space = in_space and id = ended;
@@ -78,12 +95,12 @@ begin
         insert into hatk_change select in_space, next, place, name, created from hatk_entry where owner = ended;
         delete from hatk_entry where owner = ended;
         delete from hatk_receipt where session = ended;
-        call hatk_advance_v1(in_space, next);
+        call hatk_advance_v2(in_space, next);
     end if;
 end;
 
 -- Sets the revision, and keeps the log at about 4,096 revisions. The caller has locked the head row.
-create procedure hatk_advance_v1(in_space varbinary(200), next bigint) sql security invoker
+create procedure hatk_advance_v2(in_space varbinary(200), next bigint) sql security invoker
 if next % 32 = 0 then
     delete from hatk_change where space = in_space and revision <= next - 4096;
     update hatk_space set revision = next, pruned = greatest(pruned, next - 4096) where space = in_space;
@@ -95,7 +112,7 @@ end if;
 --
 -- Revisions begin at the time, and a generation raises them to it. No server commits a million times
 -- a second, so they exceed all that were lost.
-create procedure hatk_maintain_v1(in_space varbinary(200), known_generation bigint, known_revision bigint,
+create procedure hatk_maintain_v2(in_space varbinary(200), known_generation bigint, known_revision bigint,
     in_ttl bigint, since bigint, was_new boolean) sql security invoker
 begin
     declare now, held, ended bigint;
@@ -120,7 +137,7 @@ begin
         set ended = null;
         select min(id) into ended from hatk_session where space = in_space and deadline < now for update;
         if ended is null then leave expiry; end if;
-        call hatk_delete_session_v1(in_space, ended);
+        call hatk_delete_session_v2(in_space, ended);
     end while;
     update hatk_space set due = coalesce(
         (select greatest(min(deadline), held) from hatk_session where space = in_space), 9223372036854775807)
@@ -130,7 +147,7 @@ end;
 
 -- Refuses a server that may lack commits, and brings the namespace up to date. `known_…` is the newest
 -- state that the caller has seen, and `in_ttl` the longest ttl that it knows.
-create procedure hatk_enter_v1(in_space varbinary(200), known_generation bigint, known_revision bigint,
+create procedure hatk_enter_v2(in_space varbinary(200), known_generation bigint, known_revision bigint,
     in_ttl bigint, with_tables boolean) sql security invoker
 begin
     declare own_server varbinary(1024);
@@ -142,7 +159,7 @@ begin
         signal sqlstate '45000' set mysql_errno = 45002, message_text = 'the server is read-only';
     end if;
     -- The usual case takes one query.
-    call hatk_witness_v1(with_tables, own_server, own_start, own_tables);
+    call hatk_witness_v2(with_tables, own_server, own_start, own_tables);
     select true into is_ready from hatk_store t, hatk_space n
     where t.id = 1 and t.format = 1 and t.server = own_server and t.started = own_start
     and t.installed = coalesce(own_tables, t.installed)
@@ -150,31 +167,38 @@ begin
     and n.generation >= known_generation and n.revision >= known_revision
     and not (n.generation = 0 and known_revision between 1 and n.origin - 1);
     if not is_ready then
-        call hatk_is_own_v1(with_tables, is_own, since, was_new);
+        call hatk_is_own_v2(with_tables, is_own, since, was_new);
         if not is_own then
             signal sqlstate '45000' set mysql_errno = 45003, message_text = 'the store names another server';
         end if;
-        call hatk_maintain_v1(in_space, known_generation, known_revision, in_ttl, since, was_new);
+        call hatk_maintain_v2(in_space, known_generation, known_revision, in_ttl, since, was_new);
     end if;
 end;
 
--- Reads the state that each answer begins with. It fails if `in_session` has ended; 0 is an observer.
-create procedure hatk_state_v1(in_space varbinary(200), in_session bigint, out out_generation bigint,
+-- Reads the state that each answer begins with. It fails if `in_session` has ended, or if this server
+-- serves no session. 0 is an observer.
+create procedure hatk_state_v2(in_space varbinary(200), in_session bigint, out out_generation bigint,
     out out_revision bigint, out out_hold bigint, out out_epoch bigint) sql security invoker
 begin
-    select n.generation, n.revision, greatest(n.hold_until - $now, 0), if(in_session = 0, 0, s.epoch)
-    into out_generation, out_revision, out_hold, out_epoch
+    declare is_serving boolean;
+    select n.generation, n.revision, greatest(n.hold_until - $now, 0), if(in_session = 0, 0, s.epoch),
+        in_session = 0 or p.claimed <=> t.claimed
+    into out_generation, out_revision, out_hold, out_epoch, is_serving
     from hatk_space n left join hatk_session s on s.space = n.space and s.id = in_session
+    left join hatk_primary p on p.id = 1 left join hatk_store t on t.id = 1
     where n.space = in_space;
+    if not is_serving then
+        signal sqlstate '45000' set mysql_errno = 45003, message_text = 'the store names another primary';
+    end if;
     if out_epoch is null then
         signal sqlstate '45000' set mysql_errno = 45001, message_text = 'the session has ended';
     end if;
 end;
 
--- Sends that state.
-create procedure hatk_answer_v1(in_space varbinary(200), in_session bigint) sql security invoker
+-- Sends that state, and the time.
+create procedure hatk_answer_v2(in_space varbinary(200), in_session bigint) sql security invoker
 begin
     declare generation, revision, hold, epoch bigint;
-    call hatk_state_v1(in_space, in_session, generation, revision, hold, epoch);
-    select generation, revision, hold, epoch;
+    call hatk_state_v2(in_space, in_session, generation, revision, hold, epoch);
+    select generation, revision, hold, epoch, $now;
 end;

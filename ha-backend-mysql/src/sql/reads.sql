@@ -2,11 +2,11 @@
 -- takes no lock, and all parts of its answer show one instant.
 
 -- Begins a transaction that reads, and sends its state.
-create procedure hatk_snapshot_v1(in_space varbinary(200), in_session bigint) sql security invoker
+create procedure hatk_snapshot_v2(in_space varbinary(200), in_session bigint) sql security invoker
 begin
     set transaction isolation level repeatable read;
     start transaction with consistent snapshot, read only;
-    call hatk_answer_v1(in_space, in_session);
+    call hatk_answer_v2(in_space, in_session);
 end;
 
 -- Sends the state, one result with those `wanted` entries that exist, and a result for each of the
@@ -15,7 +15,7 @@ end;
 -- With `since`, two results come behind the state: the revision up to which the log is pruned, and the
 -- entries that have changed since, if `watched` has the checksum of their place or their key. A deleted
 -- entry has only a place, a name and `created`.
-create procedure hatk_pages_v1(in_space varbinary(200), in_session bigint, newest bigint, since bigint,
+create procedure hatk_pages_v2(in_space varbinary(200), in_session bigint, newest bigint, since bigint,
     watched longtext charset latin1, wanted longtext charset latin1, pages longblob, data longblob)
 sql security invoker
 begin
@@ -25,7 +25,7 @@ begin
     declare of_name varbinary(200);
     declare up_to bigint;
     declare exit handler for sqlexception begin rollback; resignal; end;
-    call hatk_snapshot_v1(in_space, in_session);
+    call hatk_snapshot_v2(in_space, in_session);
     if since is not null then
         select pruned from hatk_space where space = in_space;
         select c.name, coalesce(e.created, c.created), e.modified, e.owner, e.value, c.place
@@ -62,16 +62,16 @@ begin
     commit;
 end;
 
-create procedure hatk_read_v1(in_space varbinary(200), in_session bigint, known_generation bigint,
+create procedure hatk_read_v2(in_space varbinary(200), in_session bigint, known_generation bigint,
     known_revision bigint, in_ttl bigint, since bigint, watched longtext charset latin1,
     wanted longtext charset latin1, pages longblob, data longblob) sql security invoker
 begin
-    call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
-    call hatk_pages_v1(in_space, in_session, 9223372036854775807, since, watched, wanted, pages, data);
+    call hatk_enter_v2(in_space, known_generation, known_revision, in_ttl, false);
+    call hatk_pages_v2(in_space, in_session, 9223372036854775807, since, watched, wanted, pages, data);
 end;
 
 -- Sends the state, and the segments that follow `prefix` in the places from `start` on. Each ends with FF.
-create procedure hatk_collections_v1(in_space varbinary(200), in_session bigint, known_generation bigint,
+create procedure hatk_collections_v2(in_space varbinary(200), in_session bigint, known_generation bigint,
     known_revision bigint, in_ttl bigint, prefix varbinary(1005), start varbinary(2048), most int)
 sql security invoker
 begin
@@ -79,8 +79,8 @@ begin
     declare segments longblob default x'';
     declare continue handler for not found begin end;
     declare exit handler for sqlexception begin rollback; resignal; end;
-    call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
-    call hatk_snapshot_v1(in_space, in_session);
+    call hatk_enter_v2(in_space, known_generation, known_revision, in_ttl, false);
+    call hatk_snapshot_v2(in_space, in_session);
     search: while most > 0 do
         -- On MySQL, a subquery in `set` would lock the rows that it reads.
         set found = null;
@@ -96,34 +96,48 @@ begin
 end;
 
 -- Sends the state, and the open sessions.
-create procedure hatk_sessions_v1(in_space varbinary(200), in_session bigint, known_generation bigint,
+create procedure hatk_sessions_v2(in_space varbinary(200), in_session bigint, known_generation bigint,
     known_revision bigint, in_ttl bigint) sql security invoker
 begin
     declare exit handler for sqlexception begin rollback; resignal; end;
-    call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
-    call hatk_snapshot_v1(in_space, in_session);
+    call hatk_enter_v2(in_space, known_generation, known_revision, in_ttl, false);
+    call hatk_snapshot_v2(in_space, in_session);
     select id, node from hatk_session where space = in_space;
     commit;
 end;
 
 -- Sends the state, and the time with the takeover that identifies its clock.
-create procedure hatk_clock_v1(in_space varbinary(200), in_session bigint, known_generation bigint,
+create procedure hatk_clock_v2(in_space varbinary(200), in_session bigint, known_generation bigint,
     known_revision bigint, in_ttl bigint) sql security invoker
 begin
     declare now bigint;
-    call hatk_enter_v1(in_space, known_generation, known_revision, in_ttl, false);
-    call hatk_answer_v1(in_space, in_session);
+    call hatk_enter_v2(in_space, known_generation, known_revision, in_ttl, false);
+    call hatk_answer_v2(in_space, in_session);
     set now = $now;
     select claimed, now from hatk_space where space = in_space;
 end;
 
--- Tells a new connection whether this server is the one to use. It is installed last, so its presence
--- shows that all others exist.
-create procedure hatk_probe_v1() sql security invoker
+-- Sends the shortest and the longest ttl of the live sessions, and what the probe sends.
+create procedure hatk_survey_v2(in_space varbinary(200)) sql security invoker
 begin
+    select coalesce(min(ttl), 0), coalesce(max(ttl), 0) from hatk_session where space = in_space and deadline > $now;
+    call hatk_probe_v2();
+end;
+
+-- Tells a new connection whether this server is the one to use. It is installed last, so its presence
+-- shows that all others exist. `show` also works for the variables that a server lacks.
+create procedure hatk_probe_v2() sql security invoker
+begin
+    declare own_server varbinary(1024);
     declare is_own, was_new boolean;
-    declare since bigint;
-    call hatk_is_own_v1(true, is_own, since, was_new);
-    select version(), @@max_allowed_packet, @@read_only not in ('0', 'OFF'), is_own, since,
-        (select coalesce(max(promotions), 0) from hatk_store);
+    declare since, own_start, own_tables bigint;
+    call hatk_is_own_v2(true, is_own, since, was_new);
+    call hatk_witness_v2(false, own_server, own_start, own_tables);
+    select version(), @@max_allowed_packet, @@read_only not in ('0', 'OFF');
+    select is_own, since, (select coalesce(max(promotions), 0) from hatk_store), own_server;
+    select origin, server, cluster, claimed = since, is_accepted from hatk_primary;
+    show global variables where variable_name in ('server_uuid', 'server_id', 'log_bin', 'wsrep_on',
+        'group_replication_group_name', 'group_replication_single_primary_mode');
+    show global status where variable_name in ('slaves_connected', 'rpl_semi_sync_source_clients',
+        'rpl_semi_sync_master_clients', 'wsrep_cluster_state_uuid');
 end;

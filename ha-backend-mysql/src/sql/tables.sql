@@ -1,7 +1,7 @@
 -- The tables. All text is binary, so no collation applies. Times are microseconds since 1970 on the
 -- server's clock. A `place` is a namespace and the segments of a collection, each followed by FF.
 
--- One row, which names the server that the data is known to be complete on: see `hatk_witness_v1`.
+-- One row, which names the server that the data is known to be complete on: see `hatk_witness_v2`.
 create table if not exists hatk_store (
     id tinyint not null primary key,
     format int not null,
@@ -13,6 +13,20 @@ create table if not exists hatk_store (
     is_first boolean not null,
     -- How often another server has taken over. A former primary that returns has a lower count.
     promotions bigint not null
+) engine = InnoDB row_format = dynamic;
+
+-- One row, which names the server that may serve sessions: see `primary.rs`. A takeover alone does not
+-- change it.
+create table if not exists hatk_primary (
+    id tinyint not null primary key,
+    -- A random number that tells this store from others.
+    origin bigint not null,
+    server varbinary(200) not null,
+    cluster varbinary(200) not null,
+    -- The `claimed` of the store that this row holds for.
+    claimed bigint not null,
+    -- Whether the set-up has been safe at some time.
+    is_accepted boolean not null
 ) engine = InnoDB row_format = dynamic;
 
 -- The head row of a namespace. Its lock orders the commits.

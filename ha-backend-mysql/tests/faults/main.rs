@@ -6,6 +6,7 @@ mod opening;
 mod released;
 mod rollbacks;
 mod running;
+mod setups;
 mod site;
 mod soak;
 mod splitting;
@@ -26,8 +27,10 @@ fn main() -> ExitCode {
     if let Some(ended) = holder::main(|url| site::TESTBED.connect_holder(url)) {
         return ended;
     }
-    let mut trials =
-        trials(&[], &[rollbacks::TESTS, running::TESTS, splitting::TESTS, opening::TESTS, released::TESTS]);
+    let mut trials = trials(
+        &[],
+        &[rollbacks::TESTS, setups::TESTS, running::TESTS, splitting::TESTS, opening::TESTS, released::TESTS],
+    );
     trials.push(soak::trial());
     run_trials_always_with(ALWAYS, THREADS, trials)
 }

@@ -64,8 +64,8 @@ fn a_new_process_notices_a_dump_that_was_restored_in_place() {
 /// The broken variant, which shows that the witness is what the test above relies on.
 fn a_store_without_its_witness_grants_a_lost_lock_again() {
     let server = start(&[]);
-    let blind = "drop procedure hatk_installed_v1;
-        create procedure hatk_installed_v1(out installed bigint) set installed = 0";
+    let blind = "drop procedure hatk_installed_v2;
+        create procedure hatk_installed_v2(out installed bigint) set installed = 0";
     server.sql(&(config(&server.url()).schema_sql() + blind));
     run(async {
         let session = open(&server.url()).await.unwrap();
@@ -134,7 +134,7 @@ fn a_session_leaves_a_read_only_primary_for_a_promoted_replica_that_lags() {
         assert!(alone.to_string().contains("read-only"), "{alone}");
         let session = open(&url_of([&replica, &primary])).await.unwrap();
         write(&*session, put("kept")).await;
-        until(&replica, "count(*) from information_schema.routines where routine_name = 'hatk_probe_v1'")
+        until(&replica, "count(*) from information_schema.routines where routine_name = 'hatk_probe_v2'")
             .await;
         until(&replica, "count(*) from app.hatk_entry").await;
         stop_replication(&replica);
@@ -154,14 +154,14 @@ fn a_former_primary_that_returns_writable_is_passed_over_and_reported() {
     let both = url_of([&former, &promoted]);
     run(async {
         write(&*open(&both).await.unwrap(), put("early")).await;
-        until(&promoted, "count(*) from information_schema.routines where routine_name = 'hatk_probe_v1'")
+        until(&promoted, "count(*) from information_schema.routines where routine_name = 'hatk_probe_v2'")
             .await;
         until(&promoted, "count(*) from app.hatk_entry").await;
         until(&former, "unix_timestamp() > claimed div 1000000 + 1 from app.hatk_store").await;
         stop_replication(&promoted);
         former.kill();
         promoted.sql("set global read_only = 0");
-        write(&*open(&both).await.unwrap(), put("late")).await;
+        write(&*open(&format!("{both}?failover=async")).await.unwrap(), put("late")).await;
 
         former.restart();
         // A process that knows only this server makes it take over, later than its successor did.

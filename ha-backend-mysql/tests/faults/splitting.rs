@@ -23,7 +23,7 @@ fn a_replica_that_has_stopped_hides_no_holder_and_no_release() {
     let [primary, replica] = need(Mysql::with_replica(Flavor::under_test()));
     let (address, reads) = start_proxy(primary.address(), replica.address());
     run(async {
-        let holder = node(&primary.url(), "holder", TTL * 10).await;
+        let holder = node(&format!("{}?failover=async", primary.url()), "holder", TTL * 10).await;
         let waiter = node(&format!("mysql://app@{address}/app?ssl_mode=disabled"), "waiter", TTL * 10).await;
         let guard = holder.mutex("m").unwrap().acquire().await.unwrap();
         let mutex = waiter.mutex("m").unwrap();

@@ -8,15 +8,16 @@
 -- 3. It passes the barrier: it waits, without those locks, until all earlier WAL is durable.
 --
 -- A procedure answers after its last commit, so a client that stops reading holds no lock. Its
--- `answer` is a row that begins with a `status`.
+-- `answer` is a row that begins with a `status`, and ends with the time.
 --
 -- An upgrade runs this file and the other files of routines again. Sessions of users run the
 -- routines with their own settings, so a literal with a backslash has the form E'...'.
 --
 -- `ignored := f()` stands for `perform f()` in code that each call runs. It needs no executor.
 
--- The formats that this schema serves. A process refuses a schema that lacks its own.
-create or replace function ha.formats() returns int[] language sql immutable as $$ select array[4] $$;
+-- The formats that this schema serves. Format 5 only adds routines, a table, and fields at the end of
+-- answers. A process refuses a schema that lacks its own.
+create or replace function ha.formats() returns int[] language sql immutable as $$ select array[4, 5] $$;
 
 create or replace function ha.span(micros bigint) returns interval language sql immutable as $$
     select micros * interval '1 microsecond'
@@ -24,6 +25,10 @@ $$;
 
 create or replace function ha.micros(span interval) returns bigint language sql immutable as $$
     select (date_part('epoch', span) * 1e6)::bigint
+$$;
+
+create or replace function ha.clock() returns bigint language sql as $$
+    select ha.micros(clock_timestamp() - to_timestamp(0))
 $$;
 
 create or replace function ha.hash(bytes bytea) returns int language sql immutable as $$
@@ -207,7 +212,9 @@ $$;
 -- Commits, notifies the watchers, and passes the barrier.
 create or replace procedure ha.end_call(caller ha.caller, state ha.call_state, out status ha.status)
 language plpgsql as $$
-declare ignored text;
+declare
+    ignored text; replication ha.replication; target pg_lsn;
+    needs_majority bool := false; needs_standby bool := caller.barrier & 2 <> 0;
 begin
     status := row(ha.has_lost_session(caller, state), coalesce(state.epoch, 0), state.generation,
         ha.last_revision(),
@@ -221,11 +228,15 @@ begin
         from unnest(state.watchers) watcher where watcher > 0;
         commit and chain;
     end if;
-    if caller.barrier = 0 then return; end if;
-    if caller.barrier = 2 then
-        if current_setting('synchronous_standby_names') = '' then
-            raise 'the server has no synchronous standby' using errcode = 'HA002';
-        end if;
+    if caller.barrier & 4 <> 0 then
+        replication := ha.serving(state.generation);
+        needs_majority := ha.needs_majority(replication);
+        needs_standby := needs_majority or current_setting('synchronous_standby_names') <> '';
+    elsif needs_standby and current_setting('synchronous_standby_names') = '' then
+        raise 'the server has no synchronous standby' using errcode = 'HA002';
+    end if;
+    if caller.barrier & 1 = 0 and not needs_standby then return; end if;
+    if needs_standby then
         -- A cancelled wait for a standby is only a warning, which has to reach the client.
         ignored := set_config('client_min_messages', 'warning', true);
         if current_setting('synchronous_commit') <> 'remote_apply' then
@@ -238,5 +249,11 @@ begin
     -- connections of the server while a standby is missing.
     ignored := set_config('lock_timeout', '2s', true)
         || pg_advisory_xact_lock(caller.lane)::text || setval('ha.barrier', 1);
+    if needs_majority then
+        target := pg_current_wal_insert_lsn();
+    end if;
     commit;
+    if needs_majority and not ha.await_majority(replication, target, '2s') then
+        raise 'most members have not received the answer' using errcode = 'HA004';
+    end if;
 end $$;

@@ -143,9 +143,9 @@ begin
             applied := ha.apply_round(caller.session, round, state.hold_until > clock_timestamp());
             results := results || applied.result;
             state.watchers := state.watchers || applied.watchers;
-            caller.barrier := greatest(caller.barrier, applied.has_written::int);
+            caller.barrier := caller.barrier | applied.has_written::int;
         end loop;
     end if;
     call ha.end_call(caller, state, status);
-    answer := row(status, results);
+    answer := row(status, results, ha.clock());
 end $$;

@@ -71,7 +71,7 @@ begin
     end;
     entries := ha.read_pages(pages);
     call ha.end_call(caller, state, status);
-    answer := row(status, revision, entries);
+    answer := row(status, revision, entries, ha.clock());
 end $$;
 
 -- Answers with the segments that follow `prefix`, from the place `start` on: one descent of the index
@@ -92,5 +92,5 @@ begin
         start := prefix || segment || E'\\xffff'::bytea;
     end loop;
     call ha.end_call(caller, state, status);
-    answer := row(status, segments);
+    answer := row(status, segments, ha.clock());
 end $$;

@@ -13,22 +13,25 @@ begin
         where space = caller.space and (longest < ttl or due > clock_timestamp() + ttl);
     end if;
     call ha.end_call(caller, state, status);
-    answer := row(status);
+    answer := row(status, (select ha.micros(longest) from ha.namespace where space = caller.space), ha.clock());
 end $$;
 
 -- It locks only the row of the session, so it waits for no commit. It also deletes the receipts
--- that the process needs no more.
+-- that the process needs no more. Like `open_session`, it answers with the longest ttl.
 create or replace procedure ha.renew_session(caller ha.caller, needless_from bigint, needed_from bigint,
     out answer record) language plpgsql as $$
 declare state ha.call_state; status ha.status;
 begin
+    if caller.barrier & 4 <> 0 then
+        call ha.review(greatest(ha.span(caller.hold), '10s'));
+    end if;
     call ha.begin_call(caller, 'none', state);
     update ha.session set deadline = greatest(deadline, clock_timestamp() + ttl) where id = caller.session
     returning deadline into state.deadline;
     delete from ha.receipt
     where session = caller.session and operation >= needless_from and operation < needed_from;
     call ha.end_call(caller, state, status);
-    answer := row(status);
+    answer := row(status, (select ha.micros(longest) from ha.namespace where space = caller.space), ha.clock());
 end $$;
 
 -- Ends a session, and deletes its entries at one revision. Returns the watchers to notify. The
@@ -62,7 +65,7 @@ begin
         state.watchers := state.watchers || ha.delete_session(caller.space, id);
     end if;
     call ha.end_call(caller, state, status);
-    answer := row(status);
+    answer := row(status, ha.clock());
 end $$;
 
 -- Ends the sessions and watchers that have run out. The namespace is locked exclusively.
@@ -101,7 +104,7 @@ begin
     -- The next call that finds the expiry due starts the next wait.
     state.is_expiry_blocked := false;
     call ha.end_call(caller, state, status);
-    answer := row(status);
+    answer := row(status, ha.clock());
 end $$;
 
 -- Leaves the epoch `stale`. The lock waits for the commits that were admitted in it.
@@ -113,7 +116,7 @@ begin
     update ha.session set epoch = greatest(epoch, stale + 1) where id = caller.session
     returning epoch into state.epoch;
     call ha.end_call(caller, state, status);
-    answer := row(status);
+    answer := row(status, ha.clock());
 end $$;
 
 -- Answers with the revision at which a commit was applied, if it was.
@@ -125,5 +128,5 @@ begin
     select revision into applied_at from ha.receipt r
     where r.session = caller.session and r.operation = find_receipt.receipt;
     call ha.end_call(caller, state, status);
-    answer := row(status, applied_at);
+    answer := row(status, applied_at, ha.clock());
 end $$;

@@ -139,7 +139,7 @@ create type ha.caller as (
     generation bigint,   -- the newest that the process has seen
     revision   bigint,   -- the same
     hold       bigint,   -- the longest ttl that the process knows, in microseconds
-    barrier    int,      -- the answer waits for 0: nothing, 1: the disk, 2: a standby too
+    barrier    int,      -- what the answer waits for; bits 1: the disk, 2: a standby, 4: as `replication` says
     lane       bigint,   -- one for each kind of connection of a process
     work_sets  bytea[]   -- those whose outbox is to be admitted first
 );

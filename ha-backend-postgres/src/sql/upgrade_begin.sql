@@ -1,14 +1,14 @@
--- Upgrades the store of the high-availability toolkit. Stop the processes of the earlier release first.
+-- Upgrades the store of the high-availability toolkit. Processes of format 4 can go on; stop older ones.
 -- Run all of this in one transaction, as the owner of the store or as a superuser.
 --
--- It changes no table, and the transactions of services can go on meanwhile.
+-- It changes no existing table, and the transactions of services can go on meanwhile.
 
 -- Calls queue behind this transaction while it waits for the view `trusted`.
 set local lock_timeout = '1s';
 
 do $$
 begin
-    if not ha.formats() <@ array[1, 2, 3, 4] then
+    if not ha.formats() <@ array[1, 2, 3, 4, 5] then
         raise 'the store has the formats %, of a later release', ha.formats();
     end if;
     -- The new objects belong to the owner of the others. A superuser hands them over at the end,

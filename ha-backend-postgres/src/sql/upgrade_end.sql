@@ -42,6 +42,20 @@ begin
     end loop;
 end $$;
 
+-- The table of format 5 gets the owner and the privileges of the others.
+do $$
+declare model pg_class; privilege text; grantee text;
+begin
+    select * into model from pg_class where oid = 'ha.namespace'::regclass;
+    execute format('alter table ha.replication owner to %s', model.relowner::regrole);
+    for privilege, grantee in
+        select privilege_type, case acl.grantee when 0 then 'public' else acl.grantee::regrole::text end
+        from aclexplode(model.relacl) acl
+    loop
+        execute format('grant %s on ha.replication to %s', privilege, grantee);
+    end loop;
+end $$;
+
 -- The procedures of the formats 1 and 2 do not fit the new routines. Without them, a process that
 -- still runs can neither renew nor commit, and so gives up its grants.
 do $$

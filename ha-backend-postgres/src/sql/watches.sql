@@ -74,5 +74,5 @@ begin
         end if;
     end if;
     call ha.end_call(caller, state, status);
-    answer := row(status, next_sender, changes, snapshots);
+    answer := row(status, next_sender, changes, snapshots, ha.clock());
 end $$;

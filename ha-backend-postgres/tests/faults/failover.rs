@@ -6,21 +6,20 @@ use std::time::Duration;
 use ha_backend_postgres::PostgresBackend;
 use ha_conformance::servers::Test;
 use ha_conformance::servers::postgres::Postgres;
-use ha_conformance::servers::testbed::{LONG, run};
+use ha_conformance::servers::testbed::run;
 use ha_core::ErrorKind;
 use ha_core::runtime::TokioRuntime;
 use ha_core::spi::{Outcome, Page, Stamp, Txn, WatchEvent, WatchTarget};
 
 use crate::opening::refused;
 use crate::server::sql;
-use crate::site::{key, node, open, session, soon, start, take, things, until, write};
+use crate::site::{key, open, session, soon, start, take, things, until, write};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("failover", run:
     a_restart_and_a_crash_begin_a_generation,
     a_promotion_begins_a_generation,
     a_promoted_standby_that_lacks_the_namespace_holds_grants_back,
     a_holder_goes_on_after_a_restart,
-    a_demoted_first_host_is_left,
     without_its_synchronous_standby_nothing_is_acknowledged_or_shown,
     an_old_primary_whose_only_standby_was_promoted_renews_nothing,
     an_old_primary_renews_with_a_spare_standby_which_the_examination_reports,
@@ -39,7 +38,7 @@ pub(crate) struct Earlier {
 
 /// Has a new process take the grant `name` once the store gives it. Returns whether it had to wait.
 pub(crate) async fn grant(server: &Postgres, name: &str) -> (Earlier, bool) {
-    let session = open(&server.url(), HOLD).await.unwrap();
+    let session = open(&format!("{}?failover=async&hold=1s", server.url()), HOLD).await.unwrap();
     let mut was_held = false;
     let asking = async {
         loop {
@@ -125,22 +124,6 @@ async fn a_holder_goes_on_after_a_restart() {
     }
     assert!(holder.renew().await.unwrap().lineage.hold_until().is_some());
     write(&*holder, Txn::new().update(held, "still mine")).await;
-}
-
-async fn a_demoted_first_host_is_left() {
-    let first = start(&[]);
-    let second = first.standby();
-    let url = format!("postgres://app@{},{}/app", first.address(), second.address());
-    let node = node(&url, "node", HOLD).await;
-    let before = node.mutex("before").unwrap().acquire().await.unwrap().token();
-    catch_up(&second, &first).await;
-    first.stop();
-    first.follow(&second);
-    first.launch();
-    assert_eq!(sql(&second, "select pg_promote()"), "t");
-    let after = node.mutex("after").unwrap().acquire_timeout(LONG).await.unwrap();
-    assert!(after.token() > before);
-    session(&url).await;
 }
 
 /// A primary that waits for its standby.

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
 mod additions;
+mod cluster;
 mod commits;
 mod failover;
 #[path = "../support/gateway.rs"]
@@ -17,9 +18,11 @@ mod opening;
 mod outbox;
 mod released;
 mod restore;
+mod rounds;
 #[path = "../support/server.rs"]
 mod server;
 mod sessions;
+mod setups;
 mod site;
 mod soak;
 mod stalls;
@@ -51,6 +54,8 @@ fn main() -> ExitCode {
         stalls::TESTS,
         released::TESTS,
         failover::TESTS,
+        setups::TESTS,
+        rounds::TESTS,
         restore::TESTS,
         sessions::TESTS,
         upgrade::TESTS,

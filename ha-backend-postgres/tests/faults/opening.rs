@@ -89,9 +89,9 @@ async fn a_foreign_schema_and_a_newer_format_are_refused() {
     let serve = |formats| {
         sql(&server, &format!("create or replace function ha.formats() returns int[] return array{formats}"))
     };
-    serve("[1, 2, 3, 4, 5]");
+    serve("[5, 6]");
     session(&server.url()).await;
-    serve("[5]");
+    serve("[6]");
     refused(&server.url(), Incompatible, "upgrade this program").await;
 }
 

@@ -18,7 +18,7 @@ use tokio::task::JoinSet;
 use crate::server::{client, sql, version};
 use crate::site::{node, start};
 use crate::transactions::jobs;
-use crate::{stalls, watches};
+use crate::{rounds, stalls, watches};
 
 const ROUND: Duration = Duration::from_secs(1);
 const TTL: Duration = Duration::from_secs(10);
@@ -28,12 +28,18 @@ type Soak = fn(Duration) -> BoxFuture<'static, ()>;
 /// They are no `trial`, because that ends after five minutes.
 pub(crate) fn trials() -> Vec<Trial> {
     let seconds = std::env::var("HA_SOAK_SECONDS").ok().map(|seconds| seconds.parse().unwrap());
-    let all: [(&str, Soak); 5] = [
+    let all: [(&str, Soak); 6] = [
         ("an_old_snapshot_loses_no_session_and_leaves_locks_half_their_rate", |span| {
             Box::pin(locks(span / 2))
         }),
         ("an_hour_of_items_under_an_open_transaction_is_done_once", |span| Box::pin(items(span))),
         ("a_transaction_that_hangs_stalls_no_other_recipe", |span| Box::pin(hung_transactions(span))),
+        ("a_hundred_rounds_of_faults_on_three_servers_give_one_leader", |_| {
+            std::thread::scope(|scope| {
+                (1..=4).for_each(|seed| _ = scope.spawn(move || run(rounds::play(seed, 25))))
+            });
+            Box::pin(async {})
+        }),
         ("a_full_queue_of_notify_loses_no_item", |_| Box::pin(full_queue())),
         ("two_hundred_processes_work_with_and_without_a_pooler", |span| Box::pin(fleets(span))),
     ];

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
+use ha_core::backend::LiveTtls;
 use ha_core::spi::{
     Change, Collection, Cursor as NextPage, Entry, Name, OpenSession, Revision, SessionId, Stamp,
 };
@@ -89,9 +90,25 @@ impl Answer {
         Ok(Self { status, now, generation, hold, revision, next_over, rest, chosen })
     }
 
+    /// The longest ttl of the namespace, in the answer to an opening or a renewal.
+    pub(crate) fn longest_ttl(&self) -> Duration {
+        Duration::from_micros(digits(self.split_longest_ttl().1).unwrap_or(0))
+    }
+
+    fn split_longest_ttl(&self) -> (&[u8], &[u8]) {
+        self.rest.0.split_at(self.rest.0.len().saturating_sub(16))
+    }
+
+    /// The ttls of the live sessions.
+    pub(crate) fn ttls(&self) -> Result<LiveTtls, Failure> {
+        let mut rest = self.rest.clone();
+        let shortest = Duration::from_micros(rest.number(16)?);
+        Ok(LiveTtls::new(shortest, Duration::from_micros(rest.number(16)?)))
+    }
+
     /// How many replicas follow the server, in the answer to a renewal.
     pub(crate) fn replicas(&self) -> usize {
-        let told = std::str::from_utf8(&self.rest.0).ok();
+        let told = std::str::from_utf8(self.split_longest_ttl().0).ok();
         told.and_then(|told| told.split_once("connected_slaves:")?.1.parse().ok()).unwrap_or(0)
     }
 
@@ -106,7 +123,7 @@ impl Answer {
 
     /// Whether the new session is the first of its namespace, as far as the server knows.
     pub(crate) fn is_first_use(&self) -> bool {
-        &self.rest.0[..] == b"new"
+        self.rest.0.starts_with(b"new")
     }
 
     /// The present epoch of the session.

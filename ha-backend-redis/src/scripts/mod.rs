@@ -36,6 +36,7 @@ pub(crate) enum Script {
     Read,
     Names,
     Sessions,
+    Ttls,
     End,
 }
 
@@ -51,7 +52,7 @@ const COMMIT: &str = include_str!("commit.lua");
 const WITHOUT_TAKE: &str = "local choose, take_chosen, reported";
 
 impl Script {
-    pub(crate) const ALL: [Self; 14] = [
+    pub(crate) const ALL: [Self; 15] = [
         Self::Open,
         Self::Renew,
         Self::Check,
@@ -65,6 +66,7 @@ impl Script {
         Self::Read,
         Self::Names,
         Self::Sessions,
+        Self::Ttls,
         Self::End,
     ];
 
@@ -100,6 +102,7 @@ impl Script {
             Self::Read => (false, &[page, section(READ, "read")]),
             Self::Names => (false, &[section(READ, "names")]),
             Self::Sessions => (true, &[section(READ, "sessions")]),
+            Self::Ttls => (true, &[section(READ, "ttls")]),
             Self::End => (true, &[upkeep, section(SESSION, "end")]),
         };
         let fast_path = if self == Self::Commit { PLAIN } else { "" };

@@ -223,6 +223,15 @@ if IS_THOROUGH or not head or now >= sub(head, 17, 32) or sub(known, 1, 16) > su
     -- longer.
     grace = math.min(grace, clock + math.max(longest, hold, USUAL_TTL))
     is_holding = clock < grace
+    -- No forgotten holder is left. Without this, the processes would keep reminding an emptied server
+    -- of a ttl that is long out of use.
+    if grace > 0 and not is_holding then
+        grace, longest = 0, 0
+        for _, session in ipairs(call('ZRANGE', DEADLINES, 0, -1)) do
+            local row = session ~= KEPT and call('HGET', STATE, 's' .. session)
+            if row then longest = math.max(longest, tonumber(sub(row, 17, 32))) end
+        end
+    end
 
     if not is_kept then
         -- A server without memory takes it behind a deletion.

@@ -121,3 +121,14 @@ for _, session in ipairs(call('ZRANGE', DEADLINES, 0, -1)) do
     end
 end
 return answer('K', concat(found))
+
+--- ttls
+-- Finds the shortest and the longest ttl of the live sessions.
+local shortest, longest = ALWAYS, NEVER
+for _, session in ipairs(call('ZRANGEBYSCORE', DEADLINES, '(' .. now, '+inf')) do
+    local row = session ~= KEPT and call('HGET', STATE, 's' .. session)
+    local ttl = row and sub(row, 17, 32)
+    if ttl and ttl < shortest then shortest = ttl end
+    if ttl and ttl > longest then longest = ttl end
+end
+return answer('K', (longest == NEVER and NEVER or shortest) .. longest)

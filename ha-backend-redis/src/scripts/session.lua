@@ -1,4 +1,5 @@
--- The life of a session. Each section is a part of a script; see `mod.rs`.
+-- The life of a session. Each section is a part of a script; see `mod.rs`. The answers to an opening
+-- and to a renewal end with the longest ttl of the namespace.
 
 --- open
 -- Opens a session, or finds out whether an observer could.
@@ -13,7 +14,7 @@ call('ZADD', DEADLINES, deadline, session)
 -- zero.
 if ttl < ANNOUNCED_TTL and deadline < sub(head, 17, 32) then broadcast('S' .. digits(ttl)) end
 settle(ttl)
-return answer('K', is_new and 'new')
+return answer('K', (is_new and 'new' or '') .. sub(head, 103, 118))
 
 --- renew
 -- Renews a session. Its deadline never moves back, even if the server's clock does.
@@ -31,7 +32,7 @@ for _, late in ipairs(call('ZRANGEBYSCORE', DEADLINES, '(' .. latest, '+inf', 'L
     if late ~= KEPT then call('ZADD', DEADLINES, latest, late) end
 end
 settle()
-return answer('K', upkeep() .. (string.match(replication, 'connected_slaves:%d+') or ''))
+return answer('K', upkeep() .. (string.match(replication, 'connected_slaves:%d+') or '') .. sub(head, 103, 118))
 
 --- check
 -- Reports the state of the store and of the caller's mailbox. The prologue has ended the expired

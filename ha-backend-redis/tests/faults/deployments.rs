@@ -67,7 +67,6 @@ const NEVER: Length = ("", None);
 /// Sentinels tell an old primary after some ten seconds what it is, and its last renewal is good
 /// for a ttl.
 const UNTIL_TOLD: Length = ("some 10 s, and a ttl", Some(Duration::from_secs(25)));
-const UP_TO_A_TTL: Length = ("the step, up to a ttl", Some(TTL));
 
 const COLUMNS: [Column; 7] = [
     column(Blow::Killed, "is killed", &[], NEVER),
@@ -80,12 +79,9 @@ const COLUMNS: [Column; 7] = [
         &[Setup::Unacknowledged],
         ("until it is not", None),
     ),
-    column(Blow::Forwards, "has its clock stepped forwards", &SETUPS_ALL, UP_TO_A_TTL),
+    column(Blow::Forwards, "has its clock stepped forwards", &[], NEVER),
     column(Blow::Back, "has its clock stepped back", &[], NEVER),
 ];
-
-const SETUPS_ALL: [Setup; 5] =
-    [Setup::One, Setup::Unacknowledged, Setup::Limited, Setup::Acknowledged, Setup::Cluster];
 
 const fn column(blow: Blow, says: &'static str, overlapping: &'static [Setup], length: Length) -> Column {
     Column { blow, says, overlapping, length }

@@ -9,6 +9,7 @@ mod deployments;
 mod dropped;
 #[path = "../support/gateway.rs"]
 mod gateway;
+mod holds;
 mod mailboxes;
 mod refusals;
 mod released;
@@ -45,6 +46,7 @@ fn main() -> ExitCode {
         dropped::TESTS,
         refusals::TESTS,
         tokens::TESTS,
+        holds::TESTS,
         restore::TESTS,
         released::TESTS,
         mailboxes::TESTS,

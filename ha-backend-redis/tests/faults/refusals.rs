@@ -75,7 +75,8 @@ fn full() {
     let server = servers.primary_of(site::NAMESPACE);
     site::runtime().block_on(async {
         let session = site::session(&servers.url(), "session").await;
-        let (node, other) = (node(&servers.url(), "node").await, node(&servers.url(), "other").await);
+        let url = format!("{}&hold=120s", servers.url());
+        let (node, other) = (node(&url, "node").await, node(&url, "other").await);
         let guard = node.mutex("m").unwrap().acquire().await.unwrap();
         server.tell(&["CONFIG", "SET", "maxmemory", "1"]);
         let new = Txn::new().create_owned(key("new"), "", Naming::Unique);

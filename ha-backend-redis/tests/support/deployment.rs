@@ -40,8 +40,9 @@ impl Deployment for Servers {
         self.url()
     }
 
+    /// The cases mix ttls.
     fn connect(&self, url: &str) -> Arc<dyn Backend> {
-        connect(url)
+        connect(&format!("{url}&hold=1h"))
     }
 
     fn route(&self, faults: &RequestFaults) -> Route {

@@ -35,7 +35,7 @@ use tokio::sync::{mpsc, oneshot};
 
 pub(crate) use login::Login;
 pub(crate) use own::{RemoteClose, ask, close_remote_session};
-pub(crate) use servers::{Access, CONFIGURE_TLS, Settings, TransportKind};
+pub(crate) use servers::{Access, CONFIGURE_TLS, Server, Settings, TransportKind};
 pub(crate) use session::{State, StateChanges, Status};
 pub(crate) use watches::{EventKind, NodeEvent, NodeWatcher, TreeWatcher};
 

@@ -89,6 +89,8 @@ pub(crate) struct Settings {
     /// Each is `host:port`.
     pub(crate) servers: Vec<String>,
     pub(crate) resolver: Resolver,
+    /// The one address to use, whatever the names lead to.
+    pub(crate) address: Option<SocketAddr>,
     pub(crate) tls_files: Option<TlsFiles>,
     pub(crate) tls: Option<TlsClient>,
     /// The same files as in `tls`, in the form of `zookeeper-client`.
@@ -109,6 +111,7 @@ impl Settings {
         Self {
             servers,
             resolver: Resolver::default(),
+            address: None,
             tls_files: None,
             tls: None,
             #[cfg(feature = "zookeeper-client")]
@@ -119,6 +122,11 @@ impl Settings {
             silence,
             transport: TransportKind::Own,
         }
+    }
+
+    /// The same settings for one address of one server.
+    pub(crate) fn only(&self, server: &Server) -> Self {
+        Self { servers: vec![server.name.clone()], address: Some(server.address), ..self.clone() }
     }
 
     /// Reads the files of TLS.
@@ -136,6 +144,9 @@ impl Settings {
 
     /// Returns the addresses of the server `name`, which is `host:port`.
     pub(crate) async fn resolve(&self, name: &str, limit: Duration) -> Result<Vec<Server>, Failure> {
+        if let Some(address) = self.address {
+            return Ok(vec![Server { name: name.to_owned(), address }]);
+        }
         let port = name.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
         let port = port.ok_or_else(|| not_sent(name, "it has no valid port"))?;
         let found = self.resolver.resolve(host_of(name), port, limit).await;

@@ -72,7 +72,8 @@ pub(crate) struct SessionInner {
     pub(crate) indexes: Indexes,
     pub(crate) rollback: Arc<RollbackDetector>,
     pub(crate) readiness: watch::Sender<Readiness>,
-    settings: Arc<Settings>,
+    pub(crate) settings: Arc<Settings>,
+    pub(crate) accepts_any_release: bool,
     history: History,
     /// The generation of the store that the session belongs to. It is over in any other one.
     generation: u64,
@@ -88,6 +89,7 @@ pub(crate) struct Opened {
     pub(crate) context: SessionContext,
     pub(crate) connection: Connection,
     pub(crate) settings: Arc<Settings>,
+    pub(crate) accepts_any_release: bool,
     pub(crate) layout: Layout,
     pub(crate) history: History,
     /// `None` for an observer.
@@ -149,6 +151,7 @@ impl SessionInner {
             connection: Mutex::new(Some(Arc::new(opened.connection))),
             context: opened.context,
             settings: opened.settings,
+            accepts_any_release: opened.accepts_any_release,
             layout: opened.layout,
             history: opened.history,
             record: opened.record,

@@ -18,6 +18,7 @@ mod removed;
 mod restore;
 mod rotation;
 mod security;
+mod setups;
 mod site;
 #[path = "../support/url.rs"]
 mod url;
@@ -49,6 +50,7 @@ fn main() -> ExitCode {
         dropped::TESTS,
         removed::TESTS,
         restore::TESTS,
+        setups::TESTS,
         released::TESTS,
         rotation::TESTS,
         security::TESTS,

@@ -27,11 +27,15 @@ pub(crate) fn open(url: &StoreUrl) -> Arc<dyn Backend> {
     Arc::new(ZkBackend::new(ZkConfig::from_url(url).unwrap()))
 }
 
-/// Adds the option `client`, if `HA_TEST_ZK_CLIENT` is set.
+/// Adds the option `client`, if `HA_TEST_ZK_CLIENT` is set. It also accepts the release of Debian, unless
+/// the URL has chosen.
 pub(crate) fn with_client(url: &str) -> String {
     let mut url = url.to_owned();
+    if !url.contains("release=") {
+        url += if url.contains('?') { "&release=any" } else { "?release=any" };
+    }
     if let Ok(client) = std::env::var("HA_TEST_ZK_CLIENT") {
-        url += &format!("{}client={client}", if url.contains('?') { '&' } else { '?' });
+        url += &format!("&client={client}");
     }
     url
 }

@@ -7,7 +7,7 @@ use std::task::{Context, Poll, ready};
 
 use super::{EndReason, Retry, SessionProtocol};
 use crate::error::{Effect, Error, ErrorKind};
-use crate::runtime::BoxFuture;
+use crate::runtime::{BoxFuture, Instant};
 use crate::spi::{Committed, Lineage, Operation, Outcome, Revision, Stamp, Txn};
 
 const COMMIT: &str = "commit";
@@ -49,6 +49,12 @@ pub trait CommitProtocol: SessionProtocol {
 
     /// The history of the store, as far as this process knows it.
     fn lineage(&self) -> Lineage;
+
+    /// That of [`RollbackState`](super::RollbackState::stepped_until), on a store that ends sessions by
+    /// its wall clock.
+    fn stepped_until(&self) -> Option<Instant> {
+        None
+    }
 
     /// Translates `txn`, and takes what it needs. It sends no copy.
     fn plan(self: &Arc<Self>, txn: Txn) -> impl Future<Output = Result<Self::Plan, Error>> + Send;
@@ -244,6 +250,12 @@ async fn read_back<P: CommitProtocol>(
     plan: &P::Plan,
     revision: Revision,
 ) -> Result<Outcome, Error> {
+    // The lost answer may be the one that showed a step of the clock.
+    if plan.as_ref().is_granting()
+        && let Some(until) = protocol.stepped_until()
+    {
+        protocol.context().runtime().sleep_until(until).await;
+    }
     // Without reads the answer needs no request, so it is known even if the session is over.
     let has_reads = !plan.as_ref().reads().is_empty() || plan.as_ref().choice().is_some();
     if !has_reads && let Ok(committed) = protocol.read_back(plan, revision).await {

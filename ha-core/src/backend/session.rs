@@ -12,7 +12,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::Collection;
 use crate::spi::{
     Capabilities, ClockReading, CollectionNames, CollectionPage, Listing, MoveHooks, Outcome, Page, Renewal,
-    Session, SessionId, StoreCondition, Txn, WatchStream, WatchTarget,
+    Risk, Session, SessionId, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
 /// What a session does on its store. [`CheckedSession`] makes a [`Session`] of it.
@@ -67,6 +67,11 @@ pub trait SessionProtocol: Send + Sync + fmt::Debug + Sized + 'static {
     /// See [`Session::condition`]. By default there is none.
     fn condition(self: &Arc<Self>) -> impl Future<Output = Result<Option<StoreCondition>, Error>> + Send {
         std::future::ready(Ok(None))
+    }
+
+    /// See [`Session::risks`]. By default there are none.
+    fn risks(self: &Arc<Self>) -> impl Future<Output = Result<Vec<Risk>, Error>> + Send {
+        std::future::ready(Ok(Vec::new()))
     }
 
     /// See [`Session::catch_up`]. By default it returns at once.
@@ -165,6 +170,11 @@ impl<P: SessionProtocol> Session for CheckedSession<P> {
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.0.check("examine the store")?;
         self.0.condition().await
+    }
+
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.0.check("examine the store")?;
+        self.0.risks().await
     }
 
     async fn catch_up(&self) -> Result<(), Error> {

@@ -676,7 +676,8 @@ impl Coordinator {
         let (answer, result) = oneshot::channel();
         let shared = Arc::clone(self.shared());
         let task = async move {
-            let raised = format::check(&**life.session(), base, None).await;
+            let bases = format::Bases { known: base, ..shared.bases() };
+            let raised = format::check(&**life.session(), bases, None).await;
             let raised = raised.map(|format| shared.saw_token_base(format.token_base));
             // The caller may have stopped waiting.
             drop(answer.send(raised));

@@ -9,7 +9,7 @@ use super::state::{Candidacy, Request, State, TRANSFER};
 use crate::engine::Engine;
 use crate::error::Error;
 use crate::names::Name;
-use crate::session::Shared;
+use crate::session::{Shared, admit};
 
 /// Both machines take the same requests, and answer the same callers.
 #[derive(Clone)]
@@ -81,6 +81,7 @@ impl Office {
                     .await
             }
             Self::TwoStores(engine) => {
+                admit(engine.callers.second(), "campaign", self.name().as_str()).await?;
                 let cancel = |caller| Request::Cancel { caller }.into();
                 engine.call_or_cancel("campaign", campaigns, |caller| campaign(caller).into(), cancel).await
             }

@@ -8,7 +8,7 @@ use tokio::sync::oneshot;
 
 use super::{Driver, Engine};
 use crate::error::Error;
-use crate::session::{Grant, LossReason, Shared, closed};
+use crate::session::{Grant, LossReason, Shared, admit, closed};
 use crate::sync::lock;
 
 /// Callers that wait for a `T`. A machine knows each by its number.
@@ -63,8 +63,8 @@ impl<D: Driver> Engine<D> {
         self.or_closed(operation, answer.await.ok())
     }
 
-    /// Like [`call`](Self::call), but sends `cancel` if the future is dropped before the answer
-    /// (R5).
+    /// Like [`call`](Self::call), for a grant. It sends `cancel` if the future is dropped before the
+    /// answer (R5).
     pub(crate) async fn call_or_cancel<T>(
         self: &Arc<Self>,
         operation: &'static str,
@@ -72,7 +72,7 @@ impl<D: Driver> Engine<D> {
         request: impl FnOnce(u64) -> D::Request,
         cancel: fn(u64) -> D::Request,
     ) -> Result<T, Error> {
-        self.shared().refuse_fork(operation, self.name().as_str())?;
+        admit(self.shared(), operation, self.name().as_str()).await?;
         let (caller, answer) = callers.register();
         let mut guard = CancelOnDrop { engine: self, callers, caller: Some(caller), cancel };
         self.request(request(caller));

@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Cause, Problem, Reading, Severity, each};
 use crate::session::Kind;
-use crate::spi::StoreCondition;
+use crate::spi::{Risk, RiskKind, StoreCondition};
 use crate::time::Timestamp;
 use crate::visible::first_few;
 use crate::work_set::backlog::{self, Backlog};
@@ -85,6 +85,27 @@ pub(super) async fn of_store(
     reading: &Reading,
     condition: Option<&StoreCondition>,
 ) -> Result<Vec<Problem>, Error> {
+    let namespace = reading.shared().identity().namespace.as_str();
+    let risks = reading.risks().await?.into_iter().map(of_risk);
+    let found = risks.chain(of_condition(reading, condition).await?);
+    Ok(found.map(|(cause, message)| Problem::new(None, namespace, cause, message)).collect())
+}
+
+fn of_risk(Risk { kind, message }: Risk) -> (Cause, String) {
+    let (cause, consequence) = match kind {
+        RiskKind::Unconfirmed => (Cause::Unconfirmed, "serves no session"),
+        RiskKind::NoMajority => (Cause::NoMajority, "serves no session"),
+        RiskKind::UnsafeStore => (Cause::UnsafeStore, "refuses grants to new processes"),
+        RiskKind::ShortHold => (Cause::ShortHold, "refuses grants to some new processes"),
+        RiskKind::ManualFailover => (Cause::ManualFailover, "cannot fail over by itself"),
+    };
+    (cause, format!("{consequence}: {message}"))
+}
+
+async fn of_condition(
+    reading: &Reading,
+    condition: Option<&StoreCondition>,
+) -> Result<Vec<(Cause, String)>, Error> {
     let Some(StoreCondition {
         bytes,
         bytes_max,
@@ -127,8 +148,7 @@ pub(super) async fn of_store(
         found
             .push((Cause::Silent, format!("lists nodes that are dead, or whose clocks are behind: {nodes}")));
     }
-    let namespace = reading.shared().identity().namespace.as_str();
-    Ok(found.into_iter().map(|(cause, message)| Problem::new(None, namespace, cause, message)).collect())
+    Ok(found)
 }
 
 /// Names the work-set with the most done items, which are the usual cause of a full store.

@@ -25,7 +25,7 @@ use crate::names::Name;
 use crate::note::Note;
 use crate::runtime::{wake, wake_others};
 use crate::session::commands::Successor;
-use crate::session::{Grant, Lifetime, LossReason, Shared, closed};
+use crate::session::{Grant, Lifetime, LossReason, Shared, admit, closed};
 use crate::spi::Stamp;
 use crate::sync::lock;
 use crate::time::Instant;
@@ -83,7 +83,7 @@ impl Handle {
     /// Wraps [`wait_for_grant`](Self::wait_for_grant) in a span, and measures the wait.
     async fn wait(&self, share: Share, patience: Patience) -> Answer {
         let shared = self.engine.shared();
-        shared.refuse_fork(self.operation(), self.name())?;
+        admit(shared, self.operation(), self.name()).await?;
         let span = tracing::debug_span!(
             "acquire",
             lock = %Visible(self.name()),

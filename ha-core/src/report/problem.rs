@@ -186,6 +186,16 @@ causes! {
     ReadOnly = "read-only", Critical;
     /// The leader of an election on two stores lacks one of them, so no other node could take over.
     NoFailover = "no-failover", Warning;
+    /// The server has taken the place of another one, and waits for evidence or for an operator.
+    Unconfirmed = "unconfirmed", Critical;
+    /// Most members of the store do not follow its primary.
+    NoMajority = "no-majority", Critical;
+    /// The set-up of the store can give a grant two holders.
+    UnsafeStore = "unsafe-store", Critical;
+    /// The sessions have different ttls, and the hold does not cover the longest.
+    ShortHold = "short-hold", Warning;
+    /// The store has a standby, which would wait for an operator after its promotion.
+    ManualFailover = "manual-failover", Warning;
 }
 
 impl Serialize for Cause {

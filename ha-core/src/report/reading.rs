@@ -14,7 +14,7 @@ use crate::runtime::BoxFuture;
 use crate::session::commands::{self, Command};
 use crate::session::crashes::{CrashRecord, crashes};
 use crate::session::{Client, Kind, Shared, registration};
-use crate::spi::{CollectionPage, Entry, Page, StoreCondition};
+use crate::spi::{CollectionPage, Entry, Page, Risk, StoreCondition};
 use crate::time::Timestamp;
 use crate::token::Token;
 
@@ -103,6 +103,10 @@ impl Reading {
 
     pub(crate) async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.client.condition().await
+    }
+
+    pub(crate) async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.client.risks().await
     }
 
     /// The reported crashes, the oldest first.

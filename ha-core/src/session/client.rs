@@ -16,7 +16,9 @@ use crate::error::{Effect, Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::runtime::BoxFuture;
 use crate::session::{Lifetime, Listener, Shared, Signal, closed};
-use crate::spi::{CollectionNames, CollectionPage, Listing, Outcome, Page, SessionId, StoreCondition, Txn};
+use crate::spi::{
+    CollectionNames, CollectionPage, Listing, Outcome, Page, Risk, SessionId, StoreCondition, Txn,
+};
 
 /// How often a read is repeated because its answer was from before a rollback.
 const ROUNDS: usize = 8;
@@ -111,6 +113,12 @@ impl Client {
     pub(crate) async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         let session = Arc::clone(self.life("examine the store")?.session());
         let found = self.on_runtime("examine the store", async move { session.condition().await }).await;
+        found.map_err(|error| self.for_caller(error))
+    }
+
+    pub(crate) async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        let session = Arc::clone(self.life("examine the store")?.session());
+        let found = self.on_runtime("examine the store", async move { session.risks().await }).await;
         found.map_err(|error| self.for_caller(error))
     }
 

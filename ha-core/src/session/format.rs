@@ -171,6 +171,17 @@ impl Closure {
 pub(crate) struct Format {
     pub(crate) token_base: u64,
     pub(crate) lineage: Lineage,
+    /// Whether the namespace has no record yet. Only an observer leaves it so.
+    pub(crate) is_missing: bool,
+}
+
+/// The bases of tokens that a namespace must not fall below.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Bases {
+    /// The highest one that this process has seen. If the store has lost it, it is written back.
+    pub(crate) known: u64,
+    /// That of a namespace without a record, which the store may have forgotten.
+    pub(crate) first: u64,
 }
 
 fn collection() -> Collection {
@@ -212,33 +223,29 @@ async fn read(session: &dyn Session) -> Result<(Option<(Entry, Record)>, Lineage
 
 /// Checks that the namespace has a known format, and is open or admits this `guest`. Writes the record if
 /// the namespace is new.
-///
-/// `known_base` is the highest base that this process has seen. If the store has lost it, this writes
-/// it back, so that tokens keep growing.
 pub(crate) async fn check(
     session: &dyn Session,
-    known_base: u64,
+    bases: Bases,
     guest: Option<&Guest>,
 ) -> Result<Format, Error> {
     for _ in 0..ROUNDS {
         let (found, lineage) = read(session).await?;
         if let Some((_, Record { closed: Some(closure), token_base, .. })) = &found {
             if closure.admits(session, guest).await? {
-                return Ok(Format { token_base: *token_base, lineage });
+                return Ok(Format { token_base: *token_base, lineage, is_missing: false });
             }
             return Err(closure.refusal());
         }
         let stored = found.as_ref().map(|(_, record)| record.token_base);
         // An observer writes nothing; an empty namespace is in any format.
-        if stored >= Some(known_base) || session.ttl().is_none() {
-            return Ok(Format { token_base: stored.unwrap_or(0), lineage });
+        if stored >= Some(bases.known) || session.ttl().is_none() {
+            return Ok(Format { token_base: stored.unwrap_or(0), lineage, is_missing: stored.is_none() });
         }
         let txn = match found {
-            Some((entry, record)) => {
-                Txn::new().update(entry.stamp().clone(), encode(&Record { token_base: known_base, ..record }))
-            }
+            Some((entry, record)) => Txn::new()
+                .update(entry.stamp().clone(), encode(&Record { token_base: bases.known, ..record })),
             None => {
-                let record = Record::new(known_base, None);
+                let record = Record::new(bases.known.max(bases.first), None);
                 Txn::new().absent(key()).create_persistent(key(), encode(&record), Naming::Reusable)
             }
         };
@@ -255,6 +262,19 @@ pub(crate) async fn follow(session: &dyn Session, report: impl Fn(u64)) {
     while let Some(event) = watch.next().await {
         view.apply(event);
         view.get(&key()).and_then(|entry| decode(entry).ok()).inspect(|record| report(record.token_base));
+    }
+}
+
+/// Waits until the namespace has a record, and returns its base. Returns `None` if the session ends.
+pub(super) async fn until_written(session: &dyn Session) -> Option<u64> {
+    let mut watch = session.watch(WatchTarget::Entry(key()));
+    let mut view = View::default();
+    loop {
+        view.apply(watch.next().await?);
+        if let Some(Record { token_base, closed: None, .. }) = view.get(&key()).and_then(|it| decode(it).ok())
+        {
+            return Some(token_base);
+        }
     }
 }
 

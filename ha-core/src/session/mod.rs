@@ -18,12 +18,14 @@
 //! | `watchdog`, `guarded` | end the grants at the deadline, and the work that they guard |
 //! | `shared` | the state that the supervisor shares with the engines |
 //! | `running` | counts the servers and runners that a shutdown waits for |
+//! | `admission` | refuses grants to a new process on a store with an unsafe set-up |
 //! | `client`, `throttle` | send single requests, and bound how many are under way |
 //! | `commands` | the commands of operators, and how this node obeys them |
 //! | `health`, `overrun` | notice a service that hangs, and work that outlives its grant |
 //! | `stalls` | finds the recipes whose requests do not get through |
 //! | `events`, `meters` | report to the service |
 
+mod admission;
 mod client;
 pub(crate) mod commands;
 mod connection;
@@ -63,6 +65,7 @@ pub use registration::Death;
 pub use stalls::Stall;
 pub use timing::Timing;
 
+pub(crate) use admission::admit;
 pub(crate) use client::{Client, Work};
 pub(crate) use connection::{Connection, Options};
 pub(crate) use events::ObservedBy;

@@ -150,7 +150,7 @@ impl Registration {
     async fn restore_token_base(&self) -> Result<(), Error> {
         let guest = self.shared.identity().guest.as_ref();
         while self.shared.token_base() > 0 {
-            match format::check(&*self.session, self.shared.token_base(), guest).await {
+            match format::check(&*self.session, self.shared.bases(), guest).await {
                 Err(error) if error.is_transient() => self.pause(&error).await,
                 checked => return checked.map(drop),
             }

@@ -14,9 +14,10 @@ use std::time::Duration;
 use tokio::sync::{broadcast, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
+use super::admission::Admission;
 use super::commands::{Commands, OwnCommands, Successor};
 use super::events::{Event, Events, Reporter};
-use super::format::Guest;
+use super::format::{Bases, Guest};
 use super::grant::Grant;
 use super::lifetime::{Lifetime, LossReason};
 use super::meters::Meters;
@@ -146,6 +147,7 @@ pub(crate) struct Shared {
     shutdown_begun: CancellationToken,
     closing_begun: CancellationToken,
     closed: CancellationToken,
+    admission: Admission,
     outages: Outages,
     servers: Arc<Running>,
     runners: Arc<Running>,
@@ -186,6 +188,7 @@ impl Shared {
             shutdown_begun: CancellationToken::new(),
             closing_begun: CancellationToken::new(),
             closed: CancellationToken::new(),
+            admission: Admission::default(),
             outages: Outages::default(),
             servers: Running::new(),
             runners: Running::new(),
@@ -200,6 +203,10 @@ impl Shared {
             reporter: OnceLock::new(),
         };
         (Arc::new(shared), controls)
+    }
+
+    pub(super) fn admission(&self) -> &Admission {
+        &self.admission
     }
 
     pub(crate) fn outages(&self) -> &Outages {
@@ -480,6 +487,15 @@ impl Shared {
     /// The base of tokens that the store must not fall below.
     pub(crate) fn token_base(&self) -> u64 {
         if planted(Bug::TokenBaseForgotten) { 0 } else { self.token_base.load(Ordering::Acquire) }
+    }
+
+    /// That base, and the one with which a new namespace begins.
+    ///
+    /// No store commits a million times a second, so the time in microseconds exceeds the tokens of a
+    /// namespace that began earlier and was lost.
+    pub(crate) fn bases(&self) -> Bases {
+        let time = u64::try_from(self.runtime.wall_clock().as_micros()).unwrap_or(0);
+        Bases { known: self.token_base(), first: if self.backend.revisions_restart { time } else { 0 } }
     }
 
     /// Notes a base that the store has shown, and returns it.

@@ -696,6 +696,9 @@ impl Supervisor {
         let keepalive = self.keepalive(sent, session, format);
         under_way.into_iter().for_each(|renewing| self.await_renewal(renewing));
         self.follow_token_base(&keepalive.life, format.lineage);
+        if format.is_missing && self.shared.capabilities().revisions_restart {
+            self.await_token_base(&keepalive.life);
+        }
         keepalive
     }
 
@@ -712,6 +715,18 @@ impl Supervisor {
                 () = life.runtime().sleep_until(until) => {}
                 () = life.lasting().over().cancelled() => {}
                 () = format::follow(&**life.session(), adopt) => {}
+            }
+        };
+        self.shared.runtime().spawn("token base", Box::pin(task));
+    }
+
+    /// Lets an observer of an empty namespace learn the base of tokens that the first node chooses.
+    fn await_token_base(&self, life: &Arc<Lifetime>) {
+        let life = Arc::clone(life);
+        let task = async move {
+            let written = format::until_written(&**life.session());
+            if let Some(base) = life.lasting().over().run_until_cancelled(written).await.flatten() {
+                life.raise_token_base(base);
             }
         };
         self.shared.runtime().spawn("token base", Box::pin(task));
@@ -773,7 +788,7 @@ fn may_pass(error: &Error) -> bool {
     error.is_transient() || error.kind() == ErrorKind::SessionLost
 }
 
-/// Reads the namespace record and the registration, and keeps the session alive meanwhile.
+/// Reads the namespace record, the registration and the risks, and keeps the session alive meanwhile.
 async fn first_reads(
     shared: &Arc<Shared>,
     mut proof: Proof,
@@ -786,9 +801,12 @@ async fn first_reads(
         registration::read(&*session, &registration::key(&shared.identity().node)).await.map(Some)
     };
     // Renew while reading. On a slow network the validity may not last for one after the other.
-    let format = format::check(&*session, shared.token_base(), shared.identity().guest.as_ref());
-    let (renewed, format, found) = tokio::join!(biased; proof.renew_if_late(shared), format, found);
+    let format = format::check(&*session, shared.bases(), shared.identity().guest.as_ref());
+    let examined = shared.admission().examine(&*session);
+    let (renewed, format, found, examined) =
+        tokio::join!(biased; proof.renew_if_late(shared), format, found, examined);
     renewed?;
+    examined?;
     let format = format?;
     let found = found?;
     shared.saw_token_base(format.token_base);

@@ -32,7 +32,8 @@ pub enum Scope {
 /// [`uses_connections`](Self::uses_connections), [`linearizable_reads`](Self::linearizable_reads),
 /// [`survives_failover`](Self::survives_failover),
 /// [`exclusive_in_failover`](Self::exclusive_in_failover),
-/// [`sessions_outlive_discontinuity`](Self::sessions_outlive_discontinuity) and
+/// [`sessions_outlive_discontinuity`](Self::sessions_outlive_discontinuity),
+/// [`revisions_restart`](Self::revisions_restart) and
 /// [`hold_advice`](Self::hold_advice).
 ///
 /// **Speed** flags let the core take a shortcut. Every recipe works without them, so leave them off
@@ -93,6 +94,9 @@ pub struct Capabilities {
     /// If not, a rollback ends every session of the process, and each grant is lost with its
     /// session.
     pub sessions_outlive_discontinuity: bool,
+    /// Whether revisions begin again with small numbers if the store comes back empty. A new namespace
+    /// then takes the base of its tokens from the wall clock.
+    pub revisions_restart: bool,
     /// Whether the name of a deleted entry still has a cost until the store compacts its history.
     ///
     /// The core then reuses the names of queue entries, although it marks them as
@@ -179,6 +183,7 @@ impl Capabilities {
             survives_failover: true,
             exclusive_in_failover: true,
             sessions_outlive_discontinuity: true,
+            revisions_restart: false,
             remembers_names: false,
             entries_advised: None,
             ends_sessions: true,

@@ -9,8 +9,8 @@ use async_trait::async_trait;
 use crate::error::Error;
 use crate::names::Collection;
 use crate::spi::{
-    ClockReading, CollectionNames, CollectionPage, Lineage, Listing, MoveHooks, Outcome, Page, SessionId,
-    StoreCondition, Txn, WatchStream, WatchTarget,
+    ClockReading, CollectionNames, CollectionPage, Lineage, Listing, MoveHooks, Outcome, Page, Risk,
+    SessionId, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
 /// A successful renewal. The authority that expires sessions considered the session alive when it
@@ -219,6 +219,22 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// The call only reads, so dropping it has no effect.
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         Ok(None)
+    }
+
+    /// Reports what the set-up of the store lacks for the guarantees of this backend.
+    ///
+    /// # Guarantees
+    /// * The core asks before a process takes its first grant, and refuses it as the
+    ///   [kind](super::RiskKind) says. Operators see the same risks as problems.
+    /// * An observer gets an answer also from a server that serves no session.
+    ///
+    /// # Errors
+    /// As [`list`](Self::list).
+    ///
+    /// # Cancel safety
+    /// The call changes no entry, so dropping it has no effect.
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        Ok(Vec::new())
     }
 
     /// Waits for what the store could not do while no session was open. A backend implements it if

@@ -11,8 +11,8 @@ use futures_core::Stream;
 use ha_core::memory::MemoryBackend;
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Outcome, Page, Renewal, Revision, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchEvent,
-    WatchStream, WatchTarget,
+    Outcome, Page, Renewal, Revision, Risk, Session, SessionId, SessionRequest, StoreCondition, Txn,
+    WatchEvent, WatchStream, WatchTarget,
 };
 use ha_core::{Effect, Error, ErrorKind};
 
@@ -107,6 +107,10 @@ impl Session for DoubtingSession {
 
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.session.condition().await
+    }
+
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.session.risks().await
     }
 
     async fn catch_up(&self) -> Result<(), Error> {

@@ -1,6 +1,8 @@
 //! Operator commands: inspect and control the platform, and use work-sets and the store in scripts.
 
 mod bench;
+#[cfg(any(feature = "postgres", feature = "mysql"))]
+mod confirm;
 mod crashes;
 mod doctor;
 mod job;
@@ -78,6 +80,9 @@ pub(crate) enum Command {
     /// themselves
     #[cfg(feature = "mysql")]
     MysqlSchema(mysql_schema::Options),
+    /// Lets a promoted or restored PostgreSQL or MySQL grant again; stop the old primary first
+    #[cfg(any(feature = "postgres", feature = "mysql"))]
+    ConfirmPrimary,
     #[command(flatten)]
     Moving(moving::Command),
     /// Keeps fencing tokens increasing after a restore from backup; restart all nodes afterwards
@@ -133,6 +138,8 @@ impl Command {
             Self::PostgresSchema(options) => postgres_schema::run(&settings, &options),
             #[cfg(feature = "mysql")]
             Self::MysqlSchema(options) => mysql_schema::run(&settings, &options),
+            #[cfg(any(feature = "postgres", feature = "mysql"))]
+            Self::ConfirmPrimary => Box::pin(confirm::run(&settings)).await,
             Self::Moving(command) => Box::pin(command.run(settings)).await,
             Self::RaiseTokens { base } => {
                 Operator::write(settings, async |it| {

@@ -1,6 +1,6 @@
 //! Checks whether a store's configuration meets the promises that depend on it.
 //!
-//! `docs/promises.md` lists the same rules under "Settings that the guarantees need".
+//! `docs/promises.md` lists the same rules under "What the toolkit checks".
 
 use std::sync::Arc;
 
@@ -9,6 +9,11 @@ use ha::config::Scheme;
 use ha::runtime::Runtime;
 use ha::spi::Capabilities;
 use serde::Serialize;
+
+const STOP_FIRST: &str = "two can hold a lock if a server is promoted while the old primary still accepts \
+                          writes; stop that one first, or remove failover=async from the URL";
+const CONFIRM: &str = "one holder; a promoted server grants nothing until the old primary is read-only and \
+                       named in the URL, or is stopped and you run `hactl confirm-primary`";
 
 /// One promise, as `doctor` prints it.
 #[derive(Debug, Serialize)]
@@ -23,10 +28,12 @@ pub(super) struct Promise {
 /// Facts that only the backend or its servers can report. `None` means unknown.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Servers {
-    /// etcd and ZooKeeper only.
+    /// ZooKeeper only.
     has_unsafe_release: Option<bool>,
-    /// PostgreSQL, and MySQL if it is a node of Galera.
+    /// PostgreSQL, and MySQL if it is a node of a cluster.
     is_replicated: Option<bool>,
+    /// PostgreSQL only: whether a standby can take over without an operator.
+    fails_over: bool,
     /// PostgreSQL only.
     allows_spare_standby: Option<bool>,
     /// PostgreSQL only.
@@ -36,12 +43,6 @@ pub(super) struct Servers {
 }
 
 pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Servers {
-    #[cfg(feature = "etcd")]
-    if let Ok(config) = ha_backend_etcd::EtcdConfig::from_url(url) {
-        let has_unsafe_release =
-            ha_backend_etcd::EtcdBackend::new(config).can_end_sessions_early(runtime).await;
-        return Servers { has_unsafe_release, ..Servers::default() };
-    }
     #[cfg(feature = "zk")]
     if let Ok(config) = ha_backend_zk::ZkConfig::from_url(url) {
         let has_unsafe_release = ha_backend_zk::ZkBackend::new(config).can_lose_data().await;
@@ -52,8 +53,10 @@ pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Se
         let backend = ha_backend_postgres::PostgresBackend::new(config);
         match backend.examine(Arc::clone(&runtime)).await {
             Ok(found) => {
+                use ha_backend_postgres::Standing::{Majority, Synchronous};
                 return Servers {
                     has_unsafe_release: None,
+                    fails_over: matches!(found.standing, Some(Majority | Synchronous)),
                     is_replicated: Some(found.is_replicated),
                     allows_spare_standby: Some(found.allows_spare_standby),
                     checks_revocation: found.checks_revocation,
@@ -67,7 +70,7 @@ pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Se
     if let Ok(config) = ha_backend_mysql::MysqlConfig::from_url(url) {
         match ha_backend_mysql::MysqlBackend::new(config).examine(Arc::clone(&runtime)).await {
             Ok(found) => {
-                let is_replicated = Some(found.is_galera);
+                let is_replicated = Some(found.is_cluster);
                 return Servers { is_replicated, is_verified: Some(found.is_verified), ..Servers::default() };
             }
             Err(error) => tracing::warn!(%error, "the server does not say how it is set up"),
@@ -82,17 +85,7 @@ pub(super) async fn ask_servers(url: &StoreUrl, runtime: Arc<dyn Runtime>) -> Se
 pub(super) fn one_holder(url: &StoreUrl, capabilities: &Capabilities, servers: Servers) -> Promise {
     let (met, finding) = match url.scheme() {
         Scheme::Memory | Scheme::Local => (Some(true), "one holder among the processes of this machine"),
-        Scheme::Etcd | Scheme::Etcds => match servers.has_unsafe_release {
-            Some(false) => (Some(true), "one holder, also while a member of etcd fails"),
-            Some(true) => {
-                (Some(false), "two can hold a lock after etcd's leader stalls; run 3.5.13 or later")
-            }
-            None => (
-                None,
-                "one holder needs etcd 3.5.13 or later, and not all members report their release; one \
-                 is down, or tells it only to etcd's user root",
-            ),
-        },
+        Scheme::Etcd | Scheme::Etcds => (Some(true), "one holder, also while a member of etcd fails"),
         Scheme::Zk | Scheme::Zks => match servers.has_unsafe_release {
             Some(false) => (Some(true), "one holder, also while a server of ZooKeeper fails"),
             Some(true) => {
@@ -154,23 +147,18 @@ fn one_holder_on_postgres(url: &StoreUrl, servers: Servers) -> (Option<bool>, &'
             None,
             "the URL says failover=none, and the server may have a standby; one holder only if none is promoted",
         ),
-        _ => (
-            Some(false),
-            "two can hold a lock after a standby is promoted; use a synchronous one and add failover=sync to \
-             the URL, or add failover=none if none is ever promoted",
-        ),
+        (Some("async"), _) => (Some(false), STOP_FIRST),
+        _ if servers.fails_over => (Some(true), "one holder, also when a standby is promoted"),
+        _ => (Some(true), CONFIRM),
     }
 }
 
 fn one_holder_on_mysql(url: &StoreUrl, servers: Servers) -> (Option<bool>, &'static str) {
     match (choice(url, "failover").as_deref(), servers.is_replicated) {
-        (_, Some(true)) => (Some(true), "one holder, also while the node of Galera that writes changes"),
+        (_, Some(true)) => (Some(true), "one holder, also while the node of the cluster that writes changes"),
         (Some("none"), _) => (Some(true), "one holder, if no replica is ever promoted"),
-        _ => (
-            Some(false),
-            "two can hold a lock if a replica is promoted while the old primary still accepts writes; stop that \
-             one or make it read-only first, or add failover=none to the URL if none is ever promoted",
-        ),
+        (Some("async"), _) => (Some(false), STOP_FIRST),
+        _ => (Some(true), CONFIRM),
     }
 }
 
@@ -230,16 +218,15 @@ mod tests {
     fn one_holder_depends_on_the_url_and_on_what_the_servers_say() {
         let (yes, no) = (Some(true), Some(false));
         for (url, said, met) in [
-            ("etcd://h", no, yes),
-            ("etcd://h", yes, no),
-            ("etcd://h", None, None),
+            ("etcd://h", None, yes),
             ("zk://h", no, yes),
             ("zk://h", yes, no),
             ("zks://h?ca=/ca", None, None),
-            ("mysql://h", no, no),
-            ("mysql://h", yes, yes),
+            ("mysql://h", no, yes),
+            ("mysql://h?failover=async", no, no),
+            ("mysql://h?failover=async", yes, yes),
             ("mariadb://h?failover=None", no, yes),
-            ("postgres://h", no, no),
+            ("postgres://h", no, yes),
             ("postgres://h?failover=async", yes, no),
             ("postgres://h?failover=SYNC", no, yes),
             ("postgres://h?failover=sync", yes, None),

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use ha_core::runtime::Runtime;
 use ha_core::spi::{
     ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks, Outcome, Page, Renewal,
-    Session, SessionId, StoreCondition, Txn, WatchStream, WatchTarget,
+    Risk, Session, SessionId, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
@@ -105,6 +105,10 @@ impl Session for FaultySession {
 
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.session.condition().await
+    }
+
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.session.risks().await
     }
 
     async fn catch_up(&self) -> Result<(), Error> {

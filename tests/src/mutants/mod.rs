@@ -25,7 +25,7 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Name, Outcome, Page, Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream,
+    Name, Outcome, Page, Renewal, Risk, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream,
     WatchTarget,
 };
 
@@ -276,6 +276,10 @@ impl Session for MutantSession {
 
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.session.condition().await
+    }
+
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.session.risks().await
     }
 
     async fn catch_up(&self) -> Result<(), Error> {

@@ -138,7 +138,7 @@ impl Backend for KeepsTurns<dyn Backend> {
 
 #[async_trait]
 impl Session for KeepsTurns<dyn Session> {
-    // Not forwarded: `doubts`, `collections`, `clock`, `condition`, `catch_up`, `move_hooks` and
+    // Not forwarded: `doubts`, `collections`, `clock`, `condition`, `risks`, `catch_up`, `move_hooks` and
     // Not forwarded: `close_last`, none of which the writer of a dump needs.
 
     fn id(&self) -> &SessionId {

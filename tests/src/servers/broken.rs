@@ -12,8 +12,8 @@ use futures_core::Stream;
 use ha_core::Error;
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing,
-    MoveHooks, Outcome, Page, Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchEvent,
-    WatchStream, WatchTarget,
+    MoveHooks, Outcome, Page, Renewal, Risk, Session, SessionId, SessionRequest, StoreCondition, Txn,
+    WatchEvent, WatchStream, WatchTarget,
 };
 
 /// The node that [renews blindly](Defect::RenewsBlindly). All other nodes renew correctly.
@@ -158,6 +158,10 @@ impl Session for BrokenSession {
 
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.session.condition().await
+    }
+
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.session.risks().await
     }
 
     async fn catch_up(&self) -> Result<(), Error> {

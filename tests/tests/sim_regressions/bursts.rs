@@ -13,7 +13,7 @@ use ha_core::memory::MemoryBackend;
 use ha_core::runtime::{Instant, Runtime};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Outcome, Page, Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream,
+    Outcome, Page, Renewal, Risk, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream,
     WatchTarget,
 };
 use ha_core::{Coordinator, Error, Event};
@@ -120,6 +120,10 @@ impl Session for BusySession {
 
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.inner.condition().await
+    }
+
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.inner.risks().await
     }
 
     async fn catch_up(&self) -> Result<(), Error> {

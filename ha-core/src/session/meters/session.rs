@@ -15,7 +15,7 @@ use crate::error::{Effect, Error};
 use crate::runtime::{Instant, Runtime};
 use crate::spi::{
     ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing, MoveHooks, Outcome, Page,
-    Renewal, Revision, Session, SessionId, StoreCondition, Txn, WatchEvent, WatchStream, WatchTarget,
+    Renewal, Revision, Risk, Session, SessionId, StoreCondition, Txn, WatchEvent, WatchStream, WatchTarget,
 };
 use crate::sync::lock;
 
@@ -137,6 +137,10 @@ impl Session for Measured {
 
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.session.condition().await
+    }
+
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.session.risks().await
     }
 
     async fn catch_up(&self) -> Result<(), Error> {

@@ -13,7 +13,7 @@ use crate::memory::MemoryBackend;
 use crate::names::Collection;
 use crate::spi::{
     Backend, Capabilities, ClockReading, CollectionNames, CollectionPage, Listing, MoveHooks, Outcome, Page,
-    Renewal, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
+    Renewal, Risk, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 
 /// The faults of the connection.
@@ -109,6 +109,10 @@ impl Session for UnreliableSession {
 
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.session.condition().await
+    }
+
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.session.risks().await
     }
 
     async fn catch_up(&self) -> Result<(), Error> {

@@ -68,6 +68,10 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
         Err(error) if scheme(&settings) == Some(Scheme::Mysql) && !error.is_transient() => {
             findings.push(("store", Err(error.into())))
         }
+        // A server that serves no session says what it waits for.
+        Err(error) if error.reason().contains("hactl confirm-primary") => {
+            findings.push(("store", Err(error.into())))
+        }
         // These errors name the certificate, or which of libpq's sources gave the password.
         Err(error)
             if scheme(&settings) == Some(Scheme::Postgres) && error.kind() == ha::ErrorKind::Denied =>
@@ -202,6 +206,7 @@ async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings
     if node.health().recovering {
         findings.push(("grants", Ok(Passed::Warning(wait_for_grants(operator).await))));
     }
+    findings.extend(servers::risks(operator).await.into_iter().map(|risk| ("set-up", risk)));
     findings.push(("crashes", Ok(crash_detection(operator))));
     let warnings = Box::pin(servers::storage_warnings(operator)).await;
     findings.extend(warnings.into_iter().map(|warning| ("storage", Ok(Passed::Warning(warning)))));

@@ -1,7 +1,24 @@
 //! The checks of how the servers are set up.
 
+use ha::inspect::Cause;
+
 use super::Passed;
+use crate::failure::{self, Failure, Result};
 use crate::operate::Operator;
+
+/// What the backend has observed of the set-up, as `connect` and `status` see it.
+pub(super) async fn risks(operator: &Operator) -> Vec<Result<Passed>> {
+    let report = match operator.settings.read(operator.node.inspect().store_condition()).await {
+        Ok(report) => report,
+        Err(failure) => return vec![Ok(Passed::Warning(failure.to_string()))],
+    };
+    let findings = report.problems.into_iter().filter_map(|problem| match problem.cause {
+        Cause::ManualFailover => Some(Ok(Passed::Warning(problem.to_string()))),
+        Cause::UnsafeStore | Cause::ShortHold => Some(Err(Failure::new(failure::Cause::Denied, problem))),
+        _ => None,
+    });
+    findings.collect()
+}
 
 /// The visible settings under which the storage of a server grows until it is full, or loses commits.
 pub(super) async fn storage_warnings(operator: &Operator) -> Vec<String> {
@@ -33,7 +50,9 @@ pub(super) async fn redundancy(operator: &Operator) -> Option<Passed> {
     })
 }
 
-async fn single_point_of_failure(operator: &Operator) -> Option<Result<Option<String>, ha::Error>> {
+async fn single_point_of_failure(
+    operator: &Operator,
+) -> Option<std::result::Result<Option<String>, ha::Error>> {
     let ((_, url), runtime) =
         (operator.settings.config.clone().into_builder().ok()?, operator.node.runtime());
     #[cfg(feature = "etcd")]

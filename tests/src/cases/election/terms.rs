@@ -46,7 +46,7 @@ async fn the_only_candidate_leads(cx: Context) {
     assert_eq!(*leadership.predecessor(), Predecessor::First);
     let record = leader_entry(&*judge, "timers").await.unwrap();
     assert_eq!(
-        record.created().as_u64(),
+        cx.token_of(&record).await,
         leadership.token().as_u64(),
         "the term must be the record's revision"
     );

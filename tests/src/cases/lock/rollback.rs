@@ -95,7 +95,7 @@ async fn a_leader_that_was_not_forgotten_stays(cx: Context) {
     tokio::time::sleep(cx.ttl() * 3).await;
     assert!(leading.is_valid(), "a leader whose record survived must stay valid");
     let record = leader_entry(&*judge, "timers").await.unwrap();
-    assert_eq!(record.created().as_u64(), leading.token().as_u64());
+    assert_eq!(cx.token_of(&record).await, leading.token().as_u64());
     leading.resign().await.unwrap();
     assert_eq!(leader_entry(&*judge, "timers").await, None);
 }

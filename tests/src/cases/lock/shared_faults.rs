@@ -238,7 +238,7 @@ async fn a_waiter_for_permits_whose_place_is_deleted_queues_again(cx: Context) {
     let guard = cx.within("the waiter has the permit", 10, waiting).await.unwrap();
     let head = queue_entries(&*judge, "runs").await.remove(0);
     assert_eq!(
-        head.created().as_u64(),
+        cx.token_of(&head).await,
         guard.token().as_u64(),
         "the token must belong to the new queue entry"
     );

@@ -105,7 +105,7 @@ async fn nothing_of_an_old_session_is_taken_for_a_new_grant(cx: Context) {
         protected.enter(&again.grant());
         let head = queue_entries(&*judge, "deploy").await.remove(0);
         assert_eq!(
-            head.created().as_u64(),
+            cx.token_of(&head).await,
             again.token().as_u64(),
             "the token must be that of the new entry"
         );

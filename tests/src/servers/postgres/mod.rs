@@ -10,6 +10,7 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -105,6 +106,18 @@ impl Postgres {
         standby.follow(self);
         standby.launch();
         standby
+    }
+
+    /// Replaces the data of this stopped server by that of `primary`, which is in a backup. As in
+    /// `pg_basebackup`, the copy lacks the replication slots.
+    pub fn replace_data(&self, primary: &Self) {
+        fs::remove_dir_all(self.data()).unwrap();
+        // Files may vanish meanwhile, and the WAL makes up for that.
+        Command::new("cp").arg("-a").arg(primary.data()).arg(self.data()).output().unwrap();
+        fs::remove_file(self.data().join("postmaster.pid")).unwrap();
+        for slot in fs::read_dir(self.data().join("pg_replslot")).unwrap() {
+            fs::remove_dir_all(slot.unwrap().path()).unwrap();
+        }
     }
 
     /// Makes this server a standby of `primary` from its next launch on.

@@ -4,6 +4,7 @@
 //! are the same for every store. `quorum` adds the tests for three servers that elect a leader.
 
 mod quorum;
+mod setups;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,6 +21,8 @@ use crate::history::{Event, Recipe};
 use crate::invariants::Bounds;
 use crate::panics::Panics;
 pub use quorum::Quorum;
+#[doc(hidden)]
+pub use setups::{assert_setup, problems};
 
 /// The timeout for an event that must happen, even on a busy machine.
 pub const LONG: Duration = Duration::from_secs(60);

@@ -12,7 +12,7 @@ use ha_core::memory::Snapshot;
 use ha_core::runtime::{BoxFuture, Runtime};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Committed, Conflict,
-    Listing, MoveHooks, OpenSession, Outcome, Page, Renewal, Revision, Scope, Session, SessionId,
+    Listing, MoveHooks, OpenSession, Outcome, Page, Renewal, Revision, Risk, Scope, Session, SessionId,
     SessionRequest, StoreCondition, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
@@ -471,6 +471,10 @@ impl Session for SimSession {
 
     async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.0.at_server.inner.condition().await
+    }
+
+    async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.0.at_server.inner.risks().await
     }
 
     async fn catch_up(&self) -> Result<(), Error> {
