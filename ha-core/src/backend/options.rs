@@ -77,6 +77,14 @@ impl<'a> UrlOptions<'a> {
         Err(self.refuse(key, format_args!("it is {}", words.join(" or "))))
     }
 
+    /// Whether the URL has `durability=none`, which accepts a store that loses lasting data in a crash.
+    ///
+    /// # Errors
+    /// `InvalidInput` for another value than `none` and the default `auto`.
+    pub fn accepts_loss(self) -> Result<bool, Error> {
+        Ok(self.choice("durability", &[("auto", false), ("none", true)])? == Some(true))
+    }
+
     /// Refuses these `keys` in a URL without TLS: its author assumes that the connection is
     /// encrypted.
     ///

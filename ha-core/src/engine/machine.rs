@@ -96,6 +96,11 @@ pub(crate) trait Driver: Machine + Sized {
     /// Hands `delivery` to its caller. `life` is the session in which the machine decided it.
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Self::Delivery, life: Option<&Arc<Lifetime>>);
 
+    /// Whether `txn` writes data that no process can restore.
+    fn is_lasting(_: &Txn) -> bool {
+        false
+    }
+
     /// Why a missed heartbeat keeps the recipe from its work, if it does.
     fn withholds(_: &Self::Callers) -> Option<String> {
         None

@@ -206,6 +206,7 @@ impl<D: Driver> Engine<D> {
     }
 
     fn commit(self: &Arc<Self>, tag: u64, txn: Txn, life: &Arc<Lifetime>) {
+        let txn = if D::is_lasting(&txn) { txn.lasting() } else { txn };
         let life = Arc::clone(life);
         let engine = Arc::clone(self);
         let task = Box::pin(async move {

@@ -9,7 +9,7 @@ use super::rules::Judged;
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::{Cause, Problem, Reading, Severity, each};
-use crate::session::Kind;
+use crate::session::{Client, Kind, has_data};
 use crate::spi::{Risk, RiskKind, StoreCondition};
 use crate::time::Timestamp;
 use crate::visible::first_few;
@@ -86,9 +86,20 @@ pub(super) async fn of_store(
     condition: Option<&StoreCondition>,
 ) -> Result<Vec<Problem>, Error> {
     let namespace = reading.shared().identity().namespace.as_str();
-    let risks = reading.risks().await?.into_iter().map(of_risk);
-    let found = risks.chain(of_condition(reading, condition).await?);
+    let mut risks = reading.risks().await?;
+    let is_of_data = |risk: &Risk| matches!(risk.kind, RiskKind::Volatile | RiskKind::Unreplicated);
+    if risks.iter().any(is_of_data) && !has_lasting_data(reading).await? {
+        risks.retain(|risk| !is_of_data(risk));
+    }
+    let found = risks.into_iter().map(of_risk).chain(of_condition(reading, condition).await?);
     Ok(found.map(|(cause, message)| Problem::new(None, namespace, cause, message)).collect())
+}
+
+/// An earlier release has not recorded its use, but its work-sets and jobs show it.
+async fn has_lasting_data(reading: &Reading) -> Result<bool, Error> {
+    Ok(has_data(&Client::of(reading.shared())).await?
+        || !all_names(reading, Kind::WorkSet).await?.is_empty()
+        || !all_names(reading, Kind::Job).await?.is_empty())
 }
 
 fn of_risk(Risk { kind, message }: Risk) -> (Cause, String) {
@@ -98,6 +109,8 @@ fn of_risk(Risk { kind, message }: Risk) -> (Cause, String) {
         RiskKind::UnsafeStore => (Cause::UnsafeStore, "refuses grants to new processes"),
         RiskKind::ShortHold => (Cause::ShortHold, "refuses grants to some new processes"),
         RiskKind::ManualFailover => (Cause::ManualFailover, "cannot fail over by itself"),
+        RiskKind::Volatile | RiskKind::Unreplicated => (Cause::Volatile, "can lose acknowledged data"),
+        RiskKind::Exposed => (Cause::Exposed, "refuses grants and data to new processes"),
     };
     (cause, format!("{consequence}: {message}"))
 }

@@ -32,7 +32,7 @@ use crate::names::{Key, Name};
 use crate::report::Reading;
 use crate::runtime::{Backoff, for_deadlines, within};
 use crate::session::stalls::Retries;
-use crate::session::{Client, Grant, Kind, Shared, guarded};
+use crate::session::{Client, Grant, Kind, Shared, admit_data, guarded};
 use crate::spi::{Entry, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::time::Timestamp;
@@ -203,11 +203,13 @@ impl Job {
     /// Waits until this node gets a run, also through outages and pauses.
     ///
     /// # Errors
-    /// `Closed` after a shutdown; `Denied` or `Corrupt` from the backend.
+    /// `Closed` after a shutdown; `Denied` or `Corrupt` from the backend; `Unsupported` on a store that would
+    /// forget the run in a crash.
     ///
     /// # Cancel safety
     /// A run that is being recorded when the future is dropped counts as cut short.
     pub async fn next(&self) -> Result<Run, Error> {
+        admit_data(&self.shared, "run the job", self.name()).await?;
         let mut gave_way_after = None;
         loop {
             let leadership = self.election.campaign().await?;
@@ -257,6 +259,7 @@ impl Job {
     /// # Cancel safety
     /// As [`next`](Self::next).
     pub async fn begin_if_due(&self) -> Result<Option<Run>, Error> {
+        admit_data(&self.shared, "run the job", self.name()).await?;
         loop {
             let leadership = tokio::select! {
                 biased;
@@ -292,7 +295,9 @@ impl Job {
                 Stored::read(&Reading::begin(&self.shared), &self.keys).await?;
             let txn =
                 last.iter().chain(&history).map(|entry| entry.stamp().clone()).fold(Txn::new(), Txn::delete);
-            if txn.operations().is_empty() || Client::of(&self.shared).commit(txn).await?.is_committed() {
+            if txn.operations().is_empty()
+                || Client::of(&self.shared).commit(txn.lasting()).await?.is_committed()
+            {
                 return Ok(());
             }
         }
@@ -447,7 +452,7 @@ impl Job {
 
     /// Commits under the fence. Returns the stamps of what was written, or `None` after a conflict.
     async fn commit(&self, grant: &Grant, txn: Txn) -> Result<Option<Vec<Stamp>>, Error> {
-        let committed = Client::of(&self.shared).commit(grant.fence(txn)).await?.committed();
+        let committed = Client::of(&self.shared).commit(grant.fence(txn).lasting()).await?.committed();
         Ok(committed.map(|committed| committed.stamps.into_iter().flatten().collect()))
     }
 

@@ -103,7 +103,7 @@ impl Run {
     }
 
     pub(super) async fn end(self, failure: Option<Failure>) -> Result<(), Error> {
-        let txn = self.fence(self.begun.ended(self.shared.timestamp(), failure));
+        let txn = self.fence(self.begun.ended(self.shared.timestamp(), failure)).lasting();
         let mut backoff = Backoff::urgent();
         let retries = Retries::new(&self.shared, "job", self.name());
         let outcome = loop {

@@ -155,7 +155,7 @@ pub(crate) async fn set(client: &Arc<Client>, name: &Name, permits: Option<u32>)
         Some(old) => Txn::new().update(old.stamp().clone(), value),
         None => Txn::new().create(key, value),
     };
-    let is_done = client.commit(txn).await?.is_committed();
+    let is_done = client.commit(txn.lasting()).await?.is_committed();
     Ok(if is_done { Setting::Done } else { Setting::Overtaken })
 }
 

@@ -181,6 +181,9 @@ pub(super) async fn reopen(run: &Run<'_>, store: &Endpoint, token_base: Option<u
     {
         store.call_off().await?;
     }
+    if matches!(store.namespace.closed, Some(Closure::CalledOff { .. })) {
+        run.caution("the move or import has not finished, so the namespace opens empty");
+    }
     store.clear_if_called_off().await?;
     store.namespace.open(&link).await.map(|()| true)
 }

@@ -28,12 +28,13 @@ pub(super) async fn of_open(run: &Run<'_>, from: &Endpoint, file: impl Write) ->
     let is_frozen = !is_rest && link.freeze().await?;
     let source =
         if is_rest { Source { run, link: &link, namespace } } else { Source::read(run, &link).await? };
+    check_earlier(&source, from)?;
     let mut output = Output::begin(run, file, header(&source, None, Vec::new()))?;
     let mut reader = source.reader(Scan::by_age(&link)).await?;
     if is_frozen {
         output.write_all(&mut reader).await?;
     } else {
-        live::write(&source, &mut reader, &mut output).await?;
+        live::write(&source, from, &mut reader, &mut output).await?;
     }
     output.end(link.revision().max(reader.largest_step).saturating_add(source.namespace.token_base))
 }
@@ -42,6 +43,7 @@ pub(super) async fn of_open(run: &Run<'_>, from: &Endpoint, file: impl Write) ->
 pub(super) async fn retire(run: &Run<'_>, from: &Endpoint) -> Result<String, Error> {
     let link = run.connect_source(from).await?;
     let mut source = Source::read(run, &link).await?;
+    check_earlier(&source, from)?;
     let refusal = link.refusal(ErrorKind::InUse, "retire");
     let id = match source.namespace.retirement() {
         Some(Retirement { to: Some(to), .. }) => {
@@ -90,10 +92,42 @@ pub(super) async fn of_retired(
     Ok(Summary { last_token: Some(Token::new(last_token)), ..output.end(last_token)? })
 }
 
+/// Fails if the export is to replace that of another namespace.
+fn check_earlier(source: &Source<'_>, from: &Endpoint) -> Result<(), Error> {
+    let Some(earlier) = &source.run.mover.earlier else { return Ok(()) };
+    let namespace = &source.namespace;
+    let is_same = match earlier.birth {
+        Some(birth) => namespace.identity() == Some(birth),
+        // An earlier release has written it. A record that is younger than the file follows a loss of data.
+        None => {
+            [&from.name, &from.name_before_login].contains(&&earlier.from)
+                && namespace.birth.is_none()
+                && namespace.created() <= earlier.last_token.as_u64()
+        }
+    };
+    if is_same && earlier.namespace == source.run.mover.namespace.as_str() {
+        return Ok(());
+    }
+    Err(source.link.refusal(ErrorKind::InUse, "export the namespace of").because(format_args!(
+        "the file has {} entries of the namespace {:?} on {}, from {}, and this is another namespace, or one \
+         that was emptied since; restore it from the file, or move the file away to begin a new one",
+        earlier.entries, earlier.namespace, earlier.from, earlier.time
+    )))
+}
+
 fn header(source: &Source<'_>, retired_by: Option<String>, ancestors: Vec<String>) -> Header {
     let namespace = source.run.mover.namespace.to_string();
     let time = Timestamp::of(source.run.runtime.wall_clock());
-    Header { version: file::VERSION, namespace, from: source.link.name.clone(), time, retired_by, ancestors }
+    let from = source.link.name.clone();
+    Header {
+        version: file::VERSION,
+        namespace,
+        from,
+        time,
+        retired_by,
+        ancestors,
+        birth: source.namespace.identity(),
+    }
 }
 
 /// A file that counts its entries, and reports them.

@@ -51,6 +51,9 @@ pub(super) struct Header {
     pub(super) retired_by: Option<String>,
     /// The moves that had brought the namespace to that source.
     pub(super) ancestors: Vec<String>,
+    /// Tells the namespace from others of its name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) birth: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -60,6 +60,8 @@ pub struct ExportInfo {
     pub bytes: u64,
     /// The largest token that the source had reached.
     pub last_token: Token,
+    #[serde(skip)]
+    pub(super) birth: Option<u64>,
 }
 
 /// Reads a whole export, as an import does before it changes anything. It blocks, and needs no store.
@@ -69,7 +71,7 @@ pub struct ExportInfo {
 /// if it cannot be read.
 pub fn check_export(mut file: impl BufRead) -> Result<ExportInfo, Error> {
     let Contents { header, census, last_token, .. } = Contents::read(&mut file, |_| {})?;
-    let Header { namespace, from, time, retired_by, .. } = header;
+    let Header { namespace, from, time, retired_by, birth, .. } = header;
     let Summary { entries, items, bytes, .. } = census.summary;
     let has_retired = retired_by.is_some();
     Ok(ExportInfo {
@@ -81,6 +83,7 @@ pub fn check_export(mut file: impl BufRead) -> Result<ExportInfo, Error> {
         items,
         bytes,
         last_token: Token::new(last_token),
+        birth,
     })
 }
 
@@ -186,6 +189,7 @@ impl<R: BufRead + Seek> Import<R> {
         if Reader::of_copy(&link).count().await?.digest != census.digest {
             return Err(target.discard_copy().await);
         }
+        target.namespace.birth = header.birth.or(target.namespace.birth);
         target.decide(&id, &census.summary, self.last_token(), header.ancestors.clone()).await
     }
 

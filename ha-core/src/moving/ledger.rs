@@ -24,21 +24,23 @@ use crate::spi::{Committed, Entry, Stamp, Txn};
 const ANCESTORS: usize = 100;
 
 /// The record of a namespace, as it was read or written last.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Namespace {
     /// `None` if the store has no record.
     pub(super) stamp: Option<Stamp>,
     pub(super) token_base: u64,
     pub(super) closed: Option<Closure>,
+    pub(super) birth: Option<u64>,
+    has_data: bool,
 }
 
 impl Namespace {
     pub(super) async fn read(link: &Link) -> Result<Self, Error> {
         let Some(entry) = link.get(&format::key()).await? else {
-            return Ok(Self { stamp: None, token_base: 0, closed: None });
+            return Ok(Self::default());
         };
-        let Record { token_base, closed, .. } = format::decode(&entry)?;
-        Ok(Self { stamp: Some(entry.stamp().clone()), token_base, closed })
+        let Record { token_base, closed, birth, has_data, .. } = format::decode(&entry)?;
+        Ok(Self { stamp: Some(entry.stamp().clone()), token_base, closed, birth, has_data })
     }
 
     /// Like [`read`](Self::read), but a damaged record counts as that of an open namespace without a base.
@@ -51,7 +53,7 @@ impl Namespace {
             }
             Err(error) if error.kind() == ErrorKind::Corrupt => {
                 let stamp = link.get(&format::key()).await?.map(|entry| entry.stamp().clone());
-                Ok((Self { stamp, token_base: 0, closed: None }, false))
+                Ok((Self { stamp, ..Self::default() }, false))
             }
             Err(error) => Err(error),
         }
@@ -69,7 +71,8 @@ impl Namespace {
         link: &Link,
         closed: Option<Closure>,
     ) -> Result<Committed, Error> {
-        let value = format::encode(&Record::new(self.token_base, closed.clone()));
+        let record = Record::new(self.token_base, closed.clone());
+        let value = format::encode(&Record { birth: self.birth, has_data: self.has_data, ..record });
         let committed = link.commit(put(txn, format::key(), self.stamp.as_ref(), value)).await?;
         self.stamp = written(&committed, &format::key());
         self.closed = closed;
@@ -89,6 +92,11 @@ impl Namespace {
     /// The revision of its first write.
     pub(super) fn created(&self) -> u64 {
         self.stamp.as_ref().map_or(0, |stamp| stamp.created().as_u64())
+    }
+
+    /// Tells it from other namespaces, and from itself after it was emptied. `None` if it has no record.
+    pub(super) fn identity(&self) -> Option<u64> {
+        self.birth.or(self.stamp.as_ref().map(|stamp| stamp.created().as_u64()))
     }
 
     pub(super) fn retirement(&self) -> Option<&Retirement> {

@@ -202,7 +202,7 @@ impl Link {
     }
 
     pub(super) async fn try_commit(&self, txn: Txn) -> Result<Outcome, Error> {
-        let txn = lock(&self.lineage).into_iter().fold(txn, Txn::asked_in);
+        let txn = lock(&self.lineage).into_iter().fold(txn.lasting(), Txn::asked_in);
         let outcome = self.request(|session| {
             let txn = txn.clone();
             async move { session.commit(txn).await }

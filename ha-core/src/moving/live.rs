@@ -7,18 +7,20 @@ use std::collections::{BTreeMap, btree_map};
 use std::io::Write;
 use std::sync::Arc;
 
-use super::Progress;
 use super::export::Output;
 use super::layout::rule_of;
-use super::link::Link;
+use super::link::{Access, Link};
 use super::pages::{BATCH_BYTES, Pages};
 use super::read::{Batch, Reader, unknown};
+use super::run::Run;
 use super::scan::Scan;
 use super::source::Source;
 use super::spill::{Spill, Spilled};
+use super::{Endpoint, Progress};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
-use crate::spi::{Creations, Entry, Order, Page, Revision};
+use crate::runtime::Backoff;
+use crate::spi::{Creations, Entry, Naming, Order, Page, Revision, Stamp, Txn};
 use crate::time::Timestamp;
 use crate::work_set;
 use crate::work_set::backup::{Items, Rebuilt, ends_after};
@@ -33,18 +35,64 @@ const COMMON_ROUNDS: usize = 50;
 
 pub(super) async fn write<'a>(
     source: &Source<'a>,
+    from: &Endpoint,
     reader: &mut Reader<'a>,
     output: &mut Output<'_, impl Write>,
 ) -> Result<(), Error> {
-    let link = source.link;
-    let mut reading = Reading { source, spill: Spill::open(source.run.mover)?, count: 0 };
-    let mut work_sets = BTreeMap::new();
-    if !reading.find_common_cut(&mut work_sets).await? {
+    let mut reading = Reading::begin(source)?;
+    let mut all_rebuilt = read_work_sets(&mut reading, reader).await?;
+    if reading.has_lost_open {
+        match Box::pin(pause_cleaners(source.run, from)).await {
+            Ok((link, pause)) => {
+                drop(all_rebuilt);
+                reading = Reading::begin(source)?;
+                all_rebuilt = read_work_sets(&mut reading, reader).await?;
+                // This fails if the pause has ended early.
+                link.commit(Txn::new().delete(pause)).await?;
+            }
+            Err(error) => source.run.caution(format_args!(
+                "items have ended and expired during this backup, so a restore may run them again with their \
+                 successors; an export that can write to the store prevents that: {error}"
+            )),
+        }
+    }
+    if !reading.is_cut_common {
         source.run.caution(
             "the work-sets are too busy to be read at one revision; an item can be done in this backup without \
              the items that its handler has added to another work-set",
         );
     }
+    // These are read after the cut, so they show what the handlers of the done items have stored.
+    reader.restart(
+        Scan::by_age(source.link).skipping(|path| matches!(path, [first] if first.as_str() == WORK)),
+    );
+    output.write_all(reader).await?;
+    all_rebuilt.into_iter().try_for_each(|rebuilt| write_work_set(rebuilt, &mut reading.spill, output))
+}
+
+/// Creates the pause in a session of its own. Waits while another backup has it.
+async fn pause_cleaners(run: &Run<'_>, from: &Endpoint) -> Result<(Arc<Link>, Stamp), Error> {
+    let link = run.connect(from, Access::Write).await?;
+    let mut backoff = Backoff::patient();
+    loop {
+        let txn = Txn::new().create_owned(work_set::backup::pause(), "", Naming::Reusable);
+        let committed = link.try_commit(txn).await?.committed();
+        if let Some(pause) = committed.and_then(|mut committed| committed.stamps.pop().flatten()) {
+            return Ok((link, pause));
+        }
+        run.report(&Progress::Retrying { cause: "another export is reading the work-sets".to_owned() });
+        backoff.wait(&*run.runtime).await;
+    }
+}
+
+async fn read_work_sets<'a>(
+    reading: &mut Reading<'_, 'a>,
+    reader: &mut Reader<'a>,
+) -> Result<Vec<Rebuilt<Spilled>>, Error> {
+    let source = reading.source;
+    let link = source.link;
+    let mut work_sets = BTreeMap::new();
+    reading.is_cut_common = reading.find_common_cut(&mut work_sets).await?;
     let now = Timestamp::of(source.run.runtime.wall_clock()).as_millis();
     let mut all_rebuilt = Vec::new();
     for (name, parts) in work_sets {
@@ -61,10 +109,7 @@ pub(super) async fn write<'a>(
         }
         all_rebuilt.push(rebuilt);
     }
-    // These are read after the cut, so they show what the handlers of the done items have stored.
-    reader.restart(Scan::by_age(link).skipping(|path| matches!(path, [first] if first.as_str() == WORK)));
-    output.write_all(reader).await?;
-    all_rebuilt.into_iter().try_for_each(|rebuilt| write_work_set(rebuilt, &mut reading.spill, output))
+    Ok(all_rebuilt)
 }
 
 fn write_work_set(
@@ -97,6 +142,9 @@ struct Reading<'a, 'b> {
     spill: Spill,
     /// How many entries it has read.
     count: u64,
+    is_cut_common: bool,
+    /// Whether an open item has vanished between its readings.
+    has_lost_open: bool,
 }
 
 /// One collection of items.
@@ -106,7 +154,12 @@ struct Part<'a> {
     cut: Revision,
 }
 
-impl<'b> Reading<'_, 'b> {
+impl<'a, 'b> Reading<'a, 'b> {
+    fn begin(source: &'a Source<'b>) -> Result<Self, Error> {
+        let spill = Spill::open(source.run.mover)?;
+        Ok(Self { source, spill, count: 0, is_cut_common: false, has_lost_open: false })
+    }
+
     /// Makes the first readings. Returns false if each part has a cut of its own.
     async fn find_common_cut(
         &mut self,
@@ -167,6 +220,7 @@ impl<'b> Reading<'_, 'b> {
         };
         self.each(&done, keep_list).await?;
         self.each(&collection, |reading, entry| items.note_again(entry, |it| reading.keep(it))).await?;
+        self.has_lost_open |= items.has_lost_open();
         if items.drop_vanished() {
             newest.catch_up(|entry| items.note_after_cut(entry, |it| self.keep(it))).await?;
         }

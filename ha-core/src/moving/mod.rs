@@ -105,6 +105,8 @@ pub struct Mover {
     runtime: Option<Arc<dyn Runtime>>,
     on_progress: Arc<dyn Fn(&Progress) + Send + Sync>,
     open_spill: Option<Arc<dyn Fn() -> io::Result<File> + Send + Sync>>,
+    earlier: Option<ExportInfo>,
+    discards: bool,
 }
 
 /// The source or the target of a move.
@@ -222,6 +224,8 @@ impl Mover {
             runtime: None,
             on_progress: Arc::new(|_| {}),
             open_spill: None,
+            earlier: None,
+            discards: false,
         })
     }
 
@@ -252,6 +256,19 @@ impl Mover {
     /// reads them. `open` returns an empty temporary file. By default they stay in memory.
     pub fn spill_to(self, open: impl Fn() -> io::Result<File> + Send + Sync + 'static) -> Self {
         Self { open_spill: Some(Arc::new(open)), ..self }
+    }
+
+    /// Says that an export is to replace the file that `earlier` describes. The export then fails with `InUse`
+    /// if that file is of another namespace, or if this one was emptied since. A move or a restore keeps a
+    /// namespace the same.
+    pub fn replacing(self, earlier: ExportInfo) -> Self {
+        Self { earlier: Some(earlier), ..self }
+    }
+
+    /// Lets a call-off end a [replacement](ImportOptions::replace) that has begun to delete. The namespace
+    /// then has neither its former data nor that of the file.
+    pub fn discarding_data(self) -> Self {
+        Self { discards: true, ..self }
     }
 
     /// Moves the namespace from `source` to `target`, or continues that move.
@@ -317,7 +334,8 @@ impl Mover {
     ///
     /// # Errors
     /// `InvalidInput` for a source whose target may have issued tokens; use
-    /// [`reopen_above`](Self::reopen_above). Those of the store.
+    /// [`reopen_above`](Self::reopen_above). `InUse` for a replacement that has begun to delete; see
+    /// [`discarding_data`](Self::discarding_data). Those of the store.
     pub async fn reopen(&self, store: &Endpoint) -> Result<bool, Error> {
         let run = Run::begin(self)?;
         run.retry(|| call_off::reopen(&run, store, None)).await
@@ -342,7 +360,9 @@ impl Mover {
     /// * nothing is missing that existed throughout the call;
     /// * no item that was done before the call runs again, and the items of each key keep their order;
     /// * an item is done in the file only if the items that its completion has added are in the file, and the
-    ///   earlier items of its key have ended. An item that was deleted during the call can be missing;
+    ///   earlier items of its key have ended. An item that was removed during the call can be missing;
+    /// * no open item is in the file beside items that its completion has led to. If items expire during the
+    ///   call, that needs a session with the right to write;
     /// * the file also has what its handler has added or stored, unless [`Progress::Caution`] says otherwise.
     ///
     /// After a failure, the file lacks its end, and no import accepts it.

@@ -90,6 +90,7 @@ pub(super) async fn move_namespace(run: &Run<'_>, from: &Endpoint, to: &Endpoint
     let ancestors = ancestors(&from).await?;
     let last_token = source.last_token(&original);
     source.hand_over(target.first_token(last_token)).await?;
+    target.namespace.birth = source.namespace.identity();
     target.decide(&id, &expected.summary, last_token, ancestors).await
 }
 

@@ -325,6 +325,12 @@ impl<'a> Target<'a> {
         if self.has_own_data().await? {
             return self.give_back(&id).await;
         }
+        if self.copying.purpose == Purpose::Replace && !self.run.mover.discards {
+            return Err(self.link.refusal(ErrorKind::InUse, "call off the import into").because(
+                "it has begun to delete the former data, so the namespace would be empty; run the import again, \
+                 or accept that (in hactl: move --reopen --discard-data)",
+            ));
+        }
         let closed =
             if planted(Bug::CalledOffTargetOpens) { None } else { Some(Closure::CalledOff { from, origin }) };
         self.conclude(&id, &Decision::CalledOff, closed).await

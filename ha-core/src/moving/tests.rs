@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 
-use super::{Endpoint, ImportOptions, Mover, Progress};
+use super::{Endpoint, ImportOptions, Mover, Progress, check_export};
 use crate::memory::MemoryBackend;
 use crate::rate::Rate;
 use crate::runtime::{Runtime, TokioRuntime, within};
@@ -419,6 +419,46 @@ async fn a_backup_replaces_a_namespace_that_has_lost_its_tokens_only_with_a_base
     options.token_base = Some(1_000);
     mover().import_with(Cursor::new(&file), &end(&store), &options).await.unwrap();
     assert_eq!(by_age(&store).len(), 3);
+}
+
+#[tokio::test]
+async fn an_export_replaces_only_that_of_the_same_namespace_also_after_a_move_or_a_restore() {
+    let [first, second, third, other] = [(); 4].map(|()| MemoryBackend::new());
+    store_values(&first, 0..3).await;
+    let mut file = Vec::new();
+    mover().export(&end(&first), &mut file).await.unwrap();
+    let nightly = mover().replacing(check_export(&file[..]).unwrap());
+    let refusal = async |store| nightly.export(&end(store), Vec::new()).await.err().map(|error| error.kind());
+    assert_eq!(refusal(&first).await, None);
+    store_values(&other, 0..3).await;
+    assert_eq!(refusal(&other).await, Some(ErrorKind::InUse));
+    mover().move_namespace(&end(&first), &end(&second)).await.unwrap();
+    assert_eq!(refusal(&second).await, None);
+    second.faults().lose("default", Duration::ZERO, |_| true);
+    store_values(&second, 0..1).await;
+    assert_eq!(refusal(&second).await, Some(ErrorKind::InUse));
+    mover().import(Cursor::new(&file), &end(&third), Some(1_000)).await.unwrap();
+    assert_eq!(refusal(&third).await, None);
+}
+
+#[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the handle of the task shows its panic")]
+async fn a_replacement_that_has_deleted_data_is_called_off_only_on_request() {
+    let store = MemoryBackend::new();
+    store_values(&store, 0..3).await;
+    let mut file = Vec::new();
+    mover().export(&end(&store), &mut file).await.unwrap();
+    let (panicking, target) =
+        (mover().on_progress(|step| assert_ne!(*step, Progress::Verifying)), end(&store));
+    let options = ImportOptions { replace: true, ..ImportOptions::default() };
+    let import = async move { panicking.import_with(Cursor::new(file), &target, &options).await };
+    assert!(tokio::spawn(import).await.unwrap_err().is_panic());
+    let called_off = mover().call_off(&end(&MemoryBackend::new()), &end(&store)).await;
+    for error in [mover().reopen(&end(&store)).await.unwrap_err(), called_off.unwrap_err()] {
+        assert!(error.to_string().contains("would be empty"), "{error}");
+    }
+    assert!(mover().discarding_data().reopen(&end(&store)).await.unwrap());
+    assert!(by_age(&store).is_empty());
 }
 
 #[tokio::test]

@@ -196,6 +196,10 @@ causes! {
     ShortHold = "short-hold", Warning;
     /// The store has a standby, which would wait for an operator after its promotion.
     ManualFailover = "manual-failover", Warning;
+    /// A crash or a failover of the store would lose items, the records of jobs, or shared values.
+    Volatile = "volatile", Warning;
+    /// The data is open to clients without a login, although this process has one.
+    Exposed = "exposed", Critical;
 }
 
 impl Serialize for Cause {

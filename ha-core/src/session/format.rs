@@ -37,10 +37,17 @@ const ROUNDS: usize = 16;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Record {
-    format: u32,
+    pub(crate) format: u32,
     pub(crate) token_base: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) closed: Option<Closure>,
+    /// When it was created, in microseconds since 1970. That tells it from a namespace that has taken its
+    /// place. Moves and restores keep it, and earlier releases store none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) birth: Option<u64>,
+    /// Whether it was [admitted](super::admission) for lasting data.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_data: bool,
 }
 
 /// Why a namespace admits no new session. `id` names the move.
@@ -104,7 +111,7 @@ impl Record {
             Some(Closure::Retired(Retirement { to: None, admits_guests: true, .. })) => CLOSED_FOR_EXPORT,
             Some(_) => CLOSED,
         };
-        Self { format, token_base, closed }
+        Self { format, token_base, closed, birth: None, has_data: false }
     }
 }
 
@@ -173,6 +180,7 @@ pub(crate) struct Format {
     pub(crate) lineage: Lineage,
     /// Whether the namespace has no record yet. Only an observer leaves it so.
     pub(crate) is_missing: bool,
+    pub(crate) has_data: bool,
 }
 
 /// The bases of tokens that a namespace must not fall below.
@@ -182,6 +190,8 @@ pub(crate) struct Bases {
     pub(crate) known: u64,
     /// That of a namespace without a record, which the store may have forgotten.
     pub(crate) first: u64,
+    /// The wall clock in microseconds, which is the birth of such a namespace.
+    pub(crate) time: u64,
 }
 
 fn collection() -> Collection {
@@ -230,22 +240,29 @@ pub(crate) async fn check(
 ) -> Result<Format, Error> {
     for _ in 0..ROUNDS {
         let (found, lineage) = read(session).await?;
+        let has_data = found.as_ref().is_some_and(|(_, record)| record.has_data);
         if let Some((_, Record { closed: Some(closure), token_base, .. })) = &found {
             if closure.admits(session, guest).await? {
-                return Ok(Format { token_base: *token_base, lineage, is_missing: false });
+                return Ok(Format { token_base: *token_base, lineage, is_missing: false, has_data });
             }
             return Err(closure.refusal());
         }
         let stored = found.as_ref().map(|(_, record)| record.token_base);
         // An observer writes nothing; an empty namespace is in any format.
         if stored >= Some(bases.known) || session.ttl().is_none() {
-            return Ok(Format { token_base: stored.unwrap_or(0), lineage, is_missing: stored.is_none() });
+            return Ok(Format {
+                token_base: stored.unwrap_or(0),
+                lineage,
+                is_missing: stored.is_none(),
+                has_data,
+            });
         }
         let txn = match found {
             Some((entry, record)) => Txn::new()
                 .update(entry.stamp().clone(), encode(&Record { token_base: bases.known, ..record })),
             None => {
-                let record = Record::new(bases.known.max(bases.first), None);
+                let record =
+                    Record { birth: Some(bases.time), ..Record::new(bases.known.max(bases.first), None) };
                 Txn::new().absent(key()).create_persistent(key(), encode(&record), Naming::Reusable)
             }
         };

@@ -18,7 +18,7 @@
 //! | `watchdog`, `guarded` | end the grants at the deadline, and the work that they guard |
 //! | `shared` | the state that the supervisor shares with the engines |
 //! | `running` | counts the servers and runners that a shutdown waits for |
-//! | `admission` | refuses grants to a new process on a store with an unsafe set-up |
+//! | `admission` | refuses grants or data to a new process on a store with an unsafe set-up |
 //! | `client`, `throttle` | send single requests, and bound how many are under way |
 //! | `commands` | the commands of operators, and how this node obeys them |
 //! | `health`, `overrun` | notice a service that hangs, and work that outlives its grant |
@@ -65,7 +65,7 @@ pub use registration::Death;
 pub use stalls::Stall;
 pub use timing::Timing;
 
-pub(crate) use admission::admit;
+pub(crate) use admission::{admit, admit_data, has_data};
 pub(crate) use client::{Client, Work};
 pub(crate) use connection::{Connection, Options};
 pub(crate) use events::ObservedBy;

@@ -495,7 +495,7 @@ impl Shared {
     /// namespace that began earlier and was lost.
     pub(crate) fn bases(&self) -> Bases {
         let time = u64::try_from(self.runtime.wall_clock().as_micros()).unwrap_or(0);
-        Bases { known: self.token_base(), first: if self.backend.revisions_restart { time } else { 0 } }
+        Bases { known: self.token_base(), first: if self.backend.revisions_restart { time } else { 0 }, time }
     }
 
     /// Notes a base that the store has shown, and returns it.

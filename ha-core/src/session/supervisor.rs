@@ -806,8 +806,9 @@ async fn first_reads(
     let (renewed, format, found, examined) =
         tokio::join!(biased; proof.renew_if_late(shared), format, found, examined);
     renewed?;
-    examined?;
+    let risks = examined?;
     let format = format?;
+    shared.admission().note(format.has_data, risks);
     let found = found?;
     shared.saw_token_base(format.token_base);
     proof.renew_if_late(shared).await?;

@@ -33,7 +33,7 @@ pub enum Scope {
 /// [`survives_failover`](Self::survives_failover),
 /// [`exclusive_in_failover`](Self::exclusive_in_failover),
 /// [`sessions_outlive_discontinuity`](Self::sessions_outlive_discontinuity),
-/// [`revisions_restart`](Self::revisions_restart) and
+/// [`revisions_restart`](Self::revisions_restart), [`may_be_volatile`](Self::may_be_volatile) and
 /// [`hold_advice`](Self::hold_advice).
 ///
 /// **Speed** flags let the core take a shortcut. Every recipe works without them, so leave them off
@@ -97,6 +97,9 @@ pub struct Capabilities {
     /// Whether revisions begin again with small numbers if the store comes back empty. A new namespace
     /// then takes the base of its tokens from the wall clock.
     pub revisions_restart: bool,
+    /// Whether a session can report the risk [`Volatile`](super::RiskKind::Volatile). The core then records
+    /// the first use of a namespace for lasting data.
+    pub may_be_volatile: bool,
     /// Whether the name of a deleted entry still has a cost until the store compacts its history.
     ///
     /// The core then reuses the names of queue entries, although it marks them as
@@ -184,6 +187,7 @@ impl Capabilities {
             exclusive_in_failover: true,
             sessions_outlive_discontinuity: true,
             revisions_restart: false,
+            may_be_volatile: false,
             remembers_names: false,
             entries_advised: None,
             ends_sessions: true,

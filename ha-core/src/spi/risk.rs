@@ -1,6 +1,6 @@
 //! What a backend has observed of a set-up that its guarantees depend on.
 
-/// A set-up of the store that endangers grants, or keeps them from being made.
+/// A set-up of the store that endangers grants or data, or keeps grants from being made.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Risk {
@@ -32,11 +32,23 @@ pub enum RiskKind {
     ShortHold,
     /// Grants are safe, but a promoted server would wait for an operator.
     ManualFailover,
+    /// A crash would lose [lasting](super::Txn::lasting) data. A namespace that has none yet takes none.
+    Volatile,
+    /// No replica follows the server, so a failover would lose what is written meanwhile.
+    Unreplicated,
+    /// This process has a login, but the data is open to clients without one. A new process takes no grant,
+    /// and adds no data.
+    Exposed,
 }
 
 impl RiskKind {
     /// Whether a process that has not been admitted before is refused its grants.
     pub(crate) fn refuses_grants(self) -> bool {
-        matches!(self, Self::UnsafeStore | Self::ShortHold)
+        matches!(self, Self::UnsafeStore | Self::ShortHold | Self::Exposed)
+    }
+
+    /// Whether such a process is refused new items, runs of jobs and shared values.
+    pub(crate) fn refuses_data(self) -> bool {
+        matches!(self, Self::Volatile | Self::Exposed)
     }
 }

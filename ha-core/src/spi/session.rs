@@ -224,7 +224,7 @@ pub trait Session: Send + Sync + fmt::Debug + 'static {
     /// Reports what the set-up of the store lacks for the guarantees of this backend.
     ///
     /// # Guarantees
-    /// * The core asks before a process takes its first grant, and refuses it as the
+    /// * The core asks with the first session of a process, and refuses grants or data as the
     ///   [kind](super::RiskKind) says. Operators see the same risks as problems.
     /// * An observer gets an answer also from a server that serves no session.
     ///

@@ -100,6 +100,7 @@ pub struct Txn {
     operations: Vec<Operation>,
     reads: Vec<ReadBack>,
     granting: bool,
+    lasting: bool,
     history: Option<u64>,
     take: Option<Take>,
 }
@@ -180,6 +181,19 @@ impl Txn {
     pub fn granting(mut self) -> Self {
         self.granting = true;
         self
+    }
+
+    /// Marks a transaction whose data no process can restore, such as an item. The store answers only once
+    /// the data is as durable as it can make it. A lease needs no such wait.
+    pub fn lasting(mut self) -> Self {
+        self.lasting = true;
+        self
+    }
+
+    /// Whether it is marked as [`lasting`](Self::lasting), and changes something.
+    #[must_use]
+    pub fn is_lasting(&self) -> bool {
+        self.lasting && !self.operations.is_empty()
     }
 
     /// Binds the transaction to the generation of `lineage`, in which the caller made its decision.

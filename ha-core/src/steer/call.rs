@@ -445,7 +445,12 @@ impl<'a> Call<'a> {
 
     /// The stamp of what `txn` creates; `None` after a conflict.
     pub(super) async fn create(&self, txn: Txn) -> Result<Option<Stamp>, Error> {
-        Ok(self.client.commit(txn).await?.committed().and_then(|mut done| done.stamps.pop().flatten()))
+        Ok(self
+            .client
+            .commit(txn.lasting())
+            .await?
+            .committed()
+            .and_then(|mut done| done.stamps.pop().flatten()))
     }
 
     async fn is_there(&self, stamp: &Stamp) -> Result<bool, Error> {

@@ -170,7 +170,7 @@ impl Call<'_> {
     async fn resume_job(&self, seen: &Seen) -> Result<Option<Answer>, Error> {
         let Some(pause) = &seen.stored.pause else { return Ok(Some(Done)) };
         // A conflict means that another operator was faster.
-        self.client.commit(Txn::new().delete(pause.stamp().clone())).await.map(|_| Some(Done))
+        self.client.commit(Txn::new().delete(pause.stamp().clone()).lasting()).await.map(|_| Some(Done))
     }
 
     /// A read after that of the tenure shows no leader, and each election changes the tenure. So a

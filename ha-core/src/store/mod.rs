@@ -78,7 +78,7 @@ pub use crate::spi::{Change, Entry, Listing, Outcome, Page, Stamp, Txn, WatchEve
 
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
-use crate::session::{Client, Shared};
+use crate::session::{Client, Shared, admit_data};
 use crate::spi::Operation;
 use crate::stored::{Age, Declaration, Rule, collections};
 
@@ -132,11 +132,21 @@ const LAYOUT: &str = "store";
 #[derive(Clone)]
 pub struct Store {
     client: Arc<Client>,
+    is_lasting: bool,
 }
 
 impl Store {
     pub(crate) fn new(shared: &Arc<Shared>) -> Self {
-        Self { client: Client::of(shared) }
+        Self { client: Client::of(shared), is_lasting: true }
+    }
+
+    /// The same store, for data that its writer restores after a loss, such as a cache.
+    ///
+    /// Its writes wait for neither a disk nor a replica, and a store that would lose them in a crash takes
+    /// them.
+    #[must_use]
+    pub fn restorable(self) -> Self {
+        Self { is_lasting: false, ..self }
     }
 
     /// The collection of this name. It need not exist: one that was never written is empty.
@@ -171,7 +181,8 @@ impl Store {
     ///   grants.
     /// * `SessionLost`. Only this error can have the effect [`Unknown`](crate::Effect::Unknown).
     /// * `InvalidInput` for a collection of a recipe.
-    /// * `Unsupported` for an entry that would vanish with the session, and on an observer.
+    /// * `Unsupported` for an entry that would vanish with the session, on an observer, and on a store that
+    ///   would lose the value in a crash.
     /// * `TooLarge` beyond the capabilities of the backend.
     /// * `Denied` from the backend.
     /// * `Closed` after a shutdown.
@@ -186,7 +197,13 @@ impl Store {
     /// outcome of the commit, so put a timeout around it.
     pub async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
         check(&txn)?;
-        self.client.commit(txn).await
+        if !self.is_lasting {
+            return self.client.commit(txn).await;
+        }
+        if let Some(write) = txn.operations().iter().find(|it| !matches!(it, Operation::Delete { .. })) {
+            admit_data(self.client.shared(), "store the value", write.key().name().as_str()).await?;
+        }
+        self.client.commit(txn.lasting()).await
     }
 
     fn client(&self) -> &Arc<Client> {

@@ -19,10 +19,13 @@
 //!   that its handler has added, in each work-set with the same cut.
 //! * **The earlier items of its key have ended** before the cut, so they do not run again.
 //!
-//! An open item can vanish between the readings, by its removal or by a short retention. It may have
-//! ended before the cut or after it. Without a key, it stays in the backup. With a key, it could then run
-//! after a later item that is done. So it is left out, and the caller adds the open items that are newer
-//! than the cut, among which are its successors.
+//! An open item that vanishes between the readings may have ended before the cut or after it. If it stayed
+//! in the backup, it could add its successors a second time. So the caller then creates the [`pause`], which
+//! keeps done items from being deleted, and begins again.
+//!
+//! An item that vanishes nevertheless was removed, and has no successors unless it was done before. Without
+//! a key, it stays in the backup. With a key, it could then run after a later item that is done. So it is
+//! left out, and the caller adds the open items that are newer than the cut.
 //!
 //! Those were read at different times, and the positions of a key restart whenever its queue has ended. So
 //! positions order only the items of one queue: see [`Joined`].
@@ -44,6 +47,12 @@ use crate::spi::{Entry, Revision};
 const WORKER: &str = "_backup";
 /// The most ids in a new list.
 const LIST_IDS: usize = 100;
+
+/// The session-owned entry that keeps the cleaners of all work-sets from deleting items that are done after
+/// its creation.
+pub(crate) fn pause() -> Key {
+    Collection::of("_ha", &[&Name::internal("backup")]).key(Name::internal("pause"))
+}
 
 /// The entry to pass to [`Rebuilt::new`].
 pub(crate) fn settings_of(name: &Name) -> Key {
@@ -233,6 +242,13 @@ impl<V> Items<V> {
             self.put(entry, keep(entry)?, Evidence::AfterCut);
         }
         Ok(())
+    }
+
+    /// Whether the second reading has missed an item that was open in the first.
+    pub(crate) fn has_lost_open(&self) -> bool {
+        self.items
+            .values()
+            .any(|it| it.evidence == Evidence::FirstReading && matches!(it.state, State::Open(_)))
     }
 
     /// Ends the second reading. Returns whether the caller has to add the items after the cut.

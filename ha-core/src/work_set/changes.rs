@@ -1,5 +1,6 @@
 //! Calls that change items which were added: replace, postpone, cancel, redrive and remove.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -9,6 +10,7 @@ use super::state::{Edit, Request};
 use super::{Item, Status, WorkSet};
 use crate::error::Error;
 use crate::names::Name;
+use crate::session::admit_data;
 
 impl<T: Serialize> WorkSet<T> {
     /// Atomically replaces the item that has the same id with `item`. A running item is not
@@ -35,6 +37,7 @@ impl<T: Serialize> WorkSet<T> {
     /// The change continues in the background.
     pub async fn replace(&self, item: Item<T>) -> Result<Replaced, Error> {
         let (id, record) = item.to_record(self.engine.shared())?;
+        admit_data(self.engine.shared(), "replace an item of", self.name()).await?;
         Ok(match self.edit_one("replace item", id, Edit::Replace(record)).await? {
             None => Replaced::Added,
             Some(Status::Ready) => Replaced::Waiting,
@@ -133,8 +136,27 @@ impl<T> WorkSet<T> {
         edit: Edit,
     ) -> Result<Vec<Option<Status>>, Error> {
         self.refuse_observer(operation)?;
-        let request = |caller| Request::Edit { caller, ids, edit };
-        self.engine.call(operation, &self.engine.callers.edits, request).await
+        let callers = &self.engine.callers;
+        let is_changed = |status: &&Status| match edit {
+            Edit::Redrive => matches!(status, Status::Dead(_)),
+            Edit::RemoveDone => matches!(status, Status::Done(_) | Status::Cancelled),
+            Edit::Replace(_) | Edit::Postpone { .. } | Edit::Cancel(_) => false,
+            _ => true,
+        };
+        let request = |caller| Request::Edit { caller, ids, edit: edit.clone() };
+        let found = self.engine.call(operation, &callers.edits, request).await?;
+        let changed = found.iter().flatten().filter(is_changed).count();
+        callers.redriven_or_removed.fetch_add(changed as u64, Ordering::Relaxed);
+        Ok(found)
+    }
+
+    /// How many items this process has redriven or removed, as far as the store has confirmed it.
+    ///
+    /// A call that selects many items changes them in steps. This shows how far one has come that has
+    /// failed or was dropped.
+    #[must_use]
+    pub fn redriven_or_removed(&self) -> u64 {
+        self.engine.callers.redriven_or_removed.load(Ordering::Relaxed)
     }
 }
 

@@ -195,11 +195,14 @@ impl<T> WorkSet<T> {
         let layout = self.read_layout().await?;
         let mut scan = Scan::new(&reading, &layout, filter);
         let edit = edit(scan.selection.clone());
-        let apply = async |ids: Vec<Name>| {
-            // An edit makes this process join the work-set.
-            let found =
-                if ids.is_empty() { Vec::new() } else { self.edit(operation, ids, edit.clone()).await? };
-            Ok::<_, Error>(found.iter().flatten().count() as u64)
+        let mut count = 0;
+        // An edit makes this process join the work-set, so none is made without ids.
+        let mut apply = async |ids: Vec<Name>| {
+            for step in ids.chunks(Page::MAX_LIMIT) {
+                let found = self.edit(operation, step.to_vec(), edit.clone()).await;
+                count += found.map_err(|error| after(count, error))?.iter().flatten().count() as u64;
+            }
+            Ok::<_, Error>(count)
         };
         if layout.has_keys() && matches!(edit, Edit::RedriveSelected(_)) {
             filter.ids.iter().flatten().try_for_each(|id| Name::parse(id).map(drop))?;
@@ -214,13 +217,18 @@ impl<T> WorkSet<T> {
         if let Some(ids) = &filter.ids {
             return apply(ids.iter().map(|id| Name::parse(id)).collect::<Result<_, _>>()?).await;
         }
-        let mut count = 0;
+        let mut done = 0;
         while !scan.is_done() {
-            let step = async { apply(scan.next().await?.into_iter().map(|it| it.id).collect()).await };
-            count += step.await.map_err(|it| if count > 0 { it.with_effect(Effect::Unknown) } else { it })?;
+            let found = scan.next().await.map_err(|error| after(done, error))?;
+            done = apply(found.into_iter().map(|it| it.id).collect()).await?;
         }
-        Ok(count)
+        Ok(done)
     }
+}
+
+/// The `error` of a call that has changed `count` items before.
+fn after(count: u64, error: Error) -> Error {
+    if count > 0 { error.with_effect(Effect::Unknown) } else { error }
 }
 
 /// Reads the newest `limit` dead letters that `filter` selects behind the cursor `after`.

@@ -231,7 +231,7 @@ impl<T> WorkSet<T> {
             txns.extend(last.map(|entries| entries.iter().fold(Txn::new(), delete)));
         }
         for txn in txns {
-            if !client.commit(txn.asked_in(lineage)).await?.is_committed() {
+            if !client.commit(txn.asked_in(lineage).lasting()).await?.is_committed() {
                 break;
             }
         }

@@ -1,6 +1,6 @@
 //! Carries the deliveries of a work-set to its callers, and makes a grant of each claim.
 
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::engine::{Callers, Driver, Engine, Grants};
 use crate::error::Error;
 use crate::rate::clock::read_clock;
 use crate::session::{Grant, Lifetime, LossReason};
-use crate::spi::Guard;
+use crate::spi::{Guard, Txn};
 
 /// The kind of this recipe's grants, in events and metrics.
 pub(super) const GRANT_KIND: &str = "claim";
@@ -30,6 +30,7 @@ pub(super) struct WorkSetCallers {
     pub(super) edits: Callers<Vec<Option<Status>>>,
     /// Whether the work-set had keys when a reader last looked. A reader checks it if it finds nothing.
     pub(super) had_keys: AtomicBool,
+    pub(super) redriven_or_removed: AtomicU64,
     grants: Grants,
 }
 
@@ -42,6 +43,11 @@ impl WorkSetCallers {
 
 impl Driver for State {
     type Callers = WorkSetCallers;
+
+    /// A claim does not write its item, and one that is lost only lets the item be claimed again.
+    fn is_lasting(txn: &Txn) -> bool {
+        txn.operations().iter().any(|operation| super::layout::has_items(operation.key().collection()))
+    }
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {
         let callers = &engine.callers;

@@ -52,6 +52,11 @@ pub(crate) fn stored() -> impl Iterator<Item = Declaration> {
     [OF_ITEMS, OF_QUEUES, COMMON].into_iter().flatten().copied().chain(keyed)
 }
 
+/// Whether `collection`, which belongs to a work-set, is that of its items.
+pub(super) fn has_items(collection: &Collection) -> bool {
+    collection.segments().last().is_some_and(|part| part.as_str() == ITEMS.part())
+}
+
 /// Whether the collection `part` has the items, or follows from them.
 pub(crate) fn follows_items(part: &str) -> bool {
     OF_ITEMS.iter().chain(OF_QUEUES).chain([&TALLIES]).any(|stored| stored.part() == part)

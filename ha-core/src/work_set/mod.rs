@@ -82,7 +82,7 @@ use crate::error::{Effect, Error, ErrorKind};
 use crate::json;
 use crate::names::{Collection, Key, Name};
 use crate::runtime::{Backoff, BoxFuture};
-use crate::session::{Client, Shared, closed};
+use crate::session::{Client, Shared, admit_data, closed};
 use crate::spi::{Entry, Listing, Order, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::view::View;
@@ -295,7 +295,8 @@ impl<T: Serialize> WorkSet<T> {
     ///   payload without a JSON form, or a key in a work-set without keys. Nothing was added.
     /// * `Unavailable`, `Recovering`, `SessionLost`: add the items again, which creates no
     ///   duplicates. With effect [`Unknown`](crate::Effect::Unknown), some may have been added.
-    /// * `Unsupported` on an observer, and `Closed` after a shutdown.
+    /// * `Unsupported` on an observer, and on a store that would lose the items in a crash.
+    /// * `Closed` after a shutdown.
     ///
     /// Without a session, the call waits for the next one.
     ///
@@ -309,6 +310,7 @@ impl<T: Serialize> WorkSet<T> {
 
     async fn add_records(&self, items: Vec<(Name, Record)>) -> Result<Vec<Added>, Error> {
         self.refuse_observer("add items")?;
+        admit_data(self.engine.shared(), "add items to", self.name()).await?;
         let request = |caller| Request::Add { caller, items, policy: self.policy };
         let existing = self.engine.call("add items", &self.engine.callers.adds, request).await?;
         let known: Vec<_> = existing.iter().flatten().map(|item| (&item.id, &item.record)).collect();

@@ -173,7 +173,7 @@ impl<T> WorkSet<T> {
             let shared = self.engine.shared();
             for tally in Reading::begin(shared).all(&self.layout().tallies).await? {
                 let txn = Txn::new().update(tally.stamp().clone(), tally.value().clone());
-                drop(Client::of(shared).commit(txn).await?);
+                drop(Client::of(shared).commit(txn.lasting()).await?);
             }
             self.confirm_no_plain_items().await?;
         }
@@ -297,7 +297,7 @@ impl<T> WorkSet<T> {
                 }
                 Some(entry) => Txn::new().update(entry.stamp().clone(), fields.encode()),
             };
-            if Client::of(shared).commit(txn).await?.is_committed() {
+            if Client::of(shared).commit(txn.lasting()).await?.is_committed() {
                 return Ok(());
             }
         }

@@ -25,6 +25,7 @@ crate::case::cases! {
     twenty_backups_of_a_busy_namespace_all_succeed { guarantee: "G384", needs: [COLLECTIONS] }
     a_backup_without_a_snapshot_follows_items_that_overtake_it { guarantee: "G384", needs: [COLLECTIONS] }
     a_backup_without_a_snapshot_keeps_the_order_of_keys_under_a_short_retention { guarantee: "G384", needs: [COLLECTIONS] }
+    a_backup_without_a_snapshot_forks_no_chain_under_a_short_retention { guarantee: "G384", needs: [COLLECTIONS] }
     a_backup_without_a_snapshot_keeps_each_state_of_an_item { guarantee: "G384", needs: [COLLECTIONS] }
     a_backup_replaces_its_namespace_once_the_nodes_have_stopped { guarantee: "G385", needs: [COLLECTIONS] }
     a_second_restore_is_refused_and_another_namespace_is_not { guarantee: "G385", needs: [COLLECTIONS] }
@@ -335,4 +336,35 @@ async fn a_second_restore_is_refused_and_another_namespace_is_not(cx: Context) {
     let node = cx.node("heir").await;
     assert!(jobs(&node).next(1).await.unwrap()[0].complete(&()).await.unwrap().is_applied());
     refused(import("origin", 1_000).await, ErrorKind::InUse);
+}
+
+async fn a_backup_without_a_snapshot_forks_no_chain_under_a_short_retention(cx: Context) {
+    const CHAINS: u32 = 20;
+    let node = cx.node("worker").await;
+    let links = node.work_set::<(u32, u32)>("links").unwrap().retention(Retention::default().count(0));
+    let link = |chain: u32, step: u32| Item::new(format!("{}-{chain}", order(step)), (chain, step));
+    links.add_all((0..CHAINS).map(|chain| link(chain, 0))).await.unwrap();
+    let work = async {
+        loop {
+            for claim in links.next(CHAINS as usize).await.unwrap() {
+                let (chain, step) = *claim.item();
+                assert!(claim.complete_and_add(&(), [link(chain, step + 1)]).await.unwrap().is_applied());
+            }
+            sleep(MOMENT).await;
+        }
+    };
+    let check = async {
+        for _ in 0..3 {
+            let file =
+                back_up(&cx, Counting::slow_and_without_hooks(cx.connect_as("mover"), MOMENT * 4)).await;
+            let heir = restore(&cx, file).await;
+            let restored = heir.work_set::<(u32, u32)>("links").unwrap();
+            assert_eq!(
+                restored.stats().await.unwrap().ready,
+                u64::from(CHAINS),
+                "each chain has one open item"
+            );
+        }
+    };
+    tokio::select! { biased; () = check => {}, () = work => {} }
 }

@@ -4,7 +4,8 @@
 //! deletes nothing. The cleaner reads the oldest lists in `done`, then their items. It deletes an
 //! item only if it is unchanged and was done no later than the list was written.
 //!
-//! A write that a full store refuses starts the cleaner too, because deletions may still succeed.
+//! A write that a full store refuses starts the cleaner too, because deletions may still succeed. A
+//! [backup](crate::work_set::backup) can pause it.
 //!
 //! The worker that completes an item decides its retention, and stores that in the item and in the
 //! name of the list. Earlier releases store none. Their items get the retention of recent lists, or
@@ -21,6 +22,7 @@ use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Committed, Listing, Page, Stamp, Txn};
 use crate::time::Instant;
+use crate::work_set::backup;
 use crate::work_set::lists::{List, retention_of, time_of};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Stage, Tally};
@@ -69,8 +71,8 @@ struct Skipped {
 
 #[derive(Debug)]
 pub(crate) enum Step {
-    /// Reads the first lists, the tallies, some recent lists, and the lists behind the skipped
-    /// ones.
+    /// Reads the first lists, the tallies, some recent lists, the lists behind the skipped ones, and the
+    /// pause of a backup.
     ReadLists,
     /// Reads the items of an expired list.
     ReadItems { stamp: Stamp, list: List },
@@ -128,7 +130,9 @@ impl Cleaner {
         if let Some(skipped) = &self.skipped {
             txn = txn.read_back(layout.done.clone(), Page::after(skipped.last.clone(), LONG_PAGE));
         }
-        Some((Step::ReadLists, txn))
+        // It is read last. If it is absent, the items of these lists were done before it is created.
+        let pause = backup::pause();
+        Some((Step::ReadLists, txn.read_back(pause.collection().clone(), Page::only(pause.name().clone()))))
     }
 
     pub(crate) fn on_reply(
@@ -152,7 +156,10 @@ impl Cleaner {
     }
 
     fn on_lists_read(&mut self, committed: &Committed, core: &Core, context: &Context<'_>) {
-        let [first, tallies, recent, behind @ ..] = committed.reads.as_slice() else { return };
+        let [first, tallies, recent, behind @ .., pause] = committed.reads.as_slice() else { return };
+        if !pause.entries().is_empty() {
+            return self.rest(context.now + REST_MIN);
+        }
         let rule = Rule::new(core, recent, millis(context.wall));
         // A part of the tallies can add up to too much. Then only the age of a list counts.
         let done = if tallies.has_more() { 0 } else { Tally::sum(tallies.entries()).done };
