@@ -248,6 +248,8 @@ fn open_database(shared: &Shared) -> Result<(Connection, Checkpointer), Error> {
     })?;
     refuse_read_only(path)?;
     let before = Inodes::at(path).map_err(|error| unreadable(shared, &error))?;
+    // A file may have been planted since the first check.
+    access::refuse_planted(path)?;
     let mark = Mark::read(&shared.folder).map_err(|error| unreadable(shared, &error))?;
     refuse_torn(path, mark, before)?;
     create_files(path, before).map_err(|error| unreadable(shared, &error))?;
@@ -350,7 +352,7 @@ fn prepare(
             .and_then(|folder| folder.sync_all())
             .map_err(|error| unreadable(shared, &error))?;
     }
-    if shared.config.durability == Durability::Normal {
+    if shared.config.durability != Durability::Full {
         connection.execute_batch("PRAGMA synchronous = NORMAL")?;
     }
     Ok(())

@@ -8,6 +8,7 @@ use ha_core::{Error, ErrorKind};
 use rusqlite::Error::SqliteFailure;
 use rusqlite::{Connection, ffi};
 
+use crate::config::Durability;
 use crate::error::{Failure, is_busy};
 use crate::liveness::deadline;
 use crate::queue::{Job, Refusal};
@@ -27,6 +28,7 @@ const BATCH_MAX: usize = 128;
 /// Serves the write queue until it is stopped or refuses all jobs.
 pub(crate) fn serve(shared: &Shared, mut connection: Connection, mut checkpoints: Checkpoints) {
     shared.reads.want();
+    let mut flushing = Flushing::default();
     while shared.writes.wait() {
         let inside = match shared.gate.enter() {
             Ok(inside) => inside,
@@ -34,7 +36,7 @@ pub(crate) fn serve(shared: &Shared, mut connection: Connection, mut checkpoints
             Err(error) => {
                 let reason = format_args!("cannot lock the gate: {error}; check the memory of this machine");
                 let error = Error::new(ErrorKind::Unavailable, COMMIT).because(reason);
-                refuse(shared.writes.take(BATCH_MAX), &error).publish(shared);
+                refuse(shared.writes.take(BATCH_MAX, true), &error).publish(shared);
                 continue;
             }
         };
@@ -42,13 +44,33 @@ pub(crate) fn serve(shared: &Shared, mut connection: Connection, mut checkpoints
         if shared.is_moved() {
             return shared.end_moved();
         }
-        let done = batch(shared, &mut connection);
+        let done = batch(shared, &mut connection, &mut flushing);
         drop(inside);
         done.publish(shared);
         checkpoints.after_batch(&shared.config.path, &shared.gate, &connection);
     }
     if !shared.is_over() {
         checkpoints.before_close(&connection);
+    }
+}
+
+/// Whether the commits of a connection are flushed, with [`Durability::Data`]. SQLite takes that setting only
+/// between transactions.
+#[derive(Default)]
+struct Flushing(bool);
+
+impl Flushing {
+    /// Chooses the setting for the queued jobs. Returns whether the next batch may have lasting ones.
+    fn choose(&mut self, shared: &Shared, connection: &Connection) -> rusqlite::Result<bool> {
+        if shared.config.durability != Durability::Data {
+            return Ok(true);
+        }
+        let is_needed = shared.writes.has_lasting(BATCH_MAX);
+        if is_needed != self.0 {
+            connection.pragma_update(None, "synchronous", if is_needed { "FULL" } else { "NORMAL" })?;
+            self.0 = is_needed;
+        }
+        Ok(is_needed)
     }
 }
 
@@ -77,11 +99,13 @@ impl Done {
 }
 
 /// Runs the queued jobs in one transaction. If that fails, it runs each job in its own.
-fn batch(shared: &Shared, connection: &mut Connection) -> Done {
-    let mut jobs = match begin(connection) {
-        Ok(()) => shared.writes.take(BATCH_MAX),
+fn batch(shared: &Shared, connection: &mut Connection, flushing: &mut Flushing) -> Done {
+    let begun =
+        flushing.choose(shared, connection).and_then(|is_flushed| begin(connection).map(|()| is_flushed));
+    let mut jobs = match begun {
+        Ok(is_flushed) => shared.writes.take(BATCH_MAX, is_flushed),
         Err(error) if is_busy(&error) => return Done::default(),
-        Err(error) => return refuse(shared.writes.take(BATCH_MAX), &failed(shared, error)),
+        Err(error) => return refuse(shared.writes.take(BATCH_MAX, true), &failed(shared, error)),
     };
     match attempt(shared, connection, &mut jobs) {
         Ok(effects) => {

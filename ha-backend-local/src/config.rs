@@ -18,16 +18,17 @@ pub struct LocalConfig {
     pub(crate) durability: Durability,
 }
 
-/// Which commits a power failure may undo. A killed process loses no commit with either setting.
+/// Which commits a power failure may undo. A killed process loses none, and no token is given twice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Durability {
-    /// A loss of power may take back the last commits, but no token is given twice. This is the
-    /// default: coordination concerns running processes, and none of them survives.
-    #[default]
+    /// Any of the last commits, also one that has added an item.
     Normal,
-    /// No commit is lost, and each costs a write to the disk. Choose it for data in the
-    /// [store](ha_core::store).
+    /// Only those of grants, whose holders do not survive it either. Items, their completions, the records of
+    /// jobs and shared values are flushed, once for each batch of commits.
+    #[default]
+    Data,
+    /// None. Each batch of commits is flushed.
     Full,
 }
 
@@ -35,7 +36,7 @@ impl LocalConfig {
     /// The store in the file `path`, which is created on first use. Additional files are created
     /// next to it, with its name as their prefix.
     pub fn new(path: impl Into<PathBuf>) -> Self {
-        Self { path: path.into(), timeout: TIMEOUT, durability: Durability::Normal }
+        Self { path: path.into(), timeout: TIMEOUT, durability: Durability::default() }
     }
 
     /// Reads a URL such as `local:///var/lib/platform/ha.db?timeout=500ms&synchronous=full`.
@@ -47,7 +48,8 @@ impl LocalConfig {
             return Err(invalid("a local store has a url such as local:///var/lib/ha.db").on(url));
         }
         let options = UrlOptions::new(url, &["timeout", "synchronous"])?;
-        let durabilities = [("normal", Durability::Normal), ("full", Durability::Full)];
+        let durabilities =
+            [("normal", Durability::Normal), ("data", Durability::Data), ("full", Durability::Full)];
         let durability = options.choice("synchronous", &durabilities)?.unwrap_or_default();
         Self::new(url.path()).durability(durability).timeout(options.duration("timeout")?.unwrap_or(TIMEOUT))
     }

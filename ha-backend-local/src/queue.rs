@@ -22,6 +22,9 @@ pub(crate) trait Job: Send {
     /// Runs the job. It can run again after a rollback.
     fn run(&mut self, transaction: &mut WriteTxn<'_>) -> Result<(), rusqlite::Error>;
 
+    /// Whether its batch has to be flushed.
+    fn is_lasting(&self) -> bool;
+
     /// Answers the caller. `failed` is the error of a batch that was rolled back.
     fn answer(self: Box<Self>, failed: Option<Error>);
 }
@@ -79,8 +82,20 @@ impl WriteQueue {
         run: impl FnMut(&mut WriteTxn<'_>) -> Result<T, Failure> + Send + 'static,
         on_abandoned: Option<OnAbandoned<T>>,
     ) -> Result<Reply<T>, Error> {
+        self.submit_with(operation, false, run, on_abandoned)
+    }
+
+    /// Like [`submit`](Self::submit), for a job that may be [lasting](Job::is_lasting).
+    pub(crate) fn submit_with<T: Send + 'static>(
+        self: &Arc<Self>,
+        operation: &'static str,
+        is_lasting: bool,
+        run: impl FnMut(&mut WriteTxn<'_>) -> Result<T, Failure> + Send + 'static,
+        on_abandoned: Option<OnAbandoned<T>>,
+    ) -> Result<Reply<T>, Error> {
         let (answer, receiver) = oneshot::channel();
-        let job = TypedJob { run, done: None, answer, operation, on_abandoned: on_abandoned.clone() };
+        let job =
+            TypedJob { run, is_lasting, done: None, answer, operation, on_abandoned: on_abandoned.clone() };
         let mut waiting = lock(&self.waiting);
         if let Some(refusal) = &waiting.refusal {
             return Err(refusal.error(operation));
@@ -109,10 +124,16 @@ impl WriteQueue {
         true
     }
 
-    /// Takes at most `limit` of the oldest jobs.
-    pub(crate) fn take(&self, limit: usize) -> Vec<Box<dyn Job>> {
+    /// Whether one of the `limit` oldest jobs is lasting.
+    pub(crate) fn has_lasting(&self, limit: usize) -> bool {
+        lock(&self.waiting).jobs.iter().take(limit).any(|(_, job)| job.is_lasting())
+    }
+
+    /// Takes at most `limit` of the oldest jobs. For a batch that is not flushed, it stops at a lasting one.
+    pub(crate) fn take(&self, limit: usize, is_flushed: bool) -> Vec<Box<dyn Job>> {
         let mut waiting = lock(&self.waiting);
-        let count = waiting.jobs.len().min(limit);
+        let count =
+            waiting.jobs.iter().take(limit).take_while(|(_, job)| is_flushed || !job.is_lasting()).count();
         waiting.jobs.drain(..count).map(|(_, job)| job).collect()
     }
 
@@ -149,6 +170,7 @@ pub(crate) type OnAbandoned<T> = Arc<dyn Fn(T) + Send + Sync>;
 
 struct TypedJob<T, F> {
     run: F,
+    is_lasting: bool,
     done: Option<Result<T, Error>>,
     answer: oneshot::Sender<Result<T, Error>>,
     operation: &'static str,
@@ -167,6 +189,10 @@ where
             Err(Failure::Database(error)) => return Err(error),
         });
         Ok(())
+    }
+
+    fn is_lasting(&self) -> bool {
+        self.is_lasting
     }
 
     fn answer(self: Box<Self>, failed: Option<Error>) {

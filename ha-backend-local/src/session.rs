@@ -113,11 +113,12 @@ impl LocalSession {
     async fn write<T: Send + 'static>(
         &self,
         operation: &'static str,
+        is_lasting: bool,
         run: impl FnMut(&mut WriteTxn<'_>) -> Result<T, Failure> + Send + 'static,
         on_abandoned: Option<OnAbandoned<T>>,
     ) -> Result<T, Error> {
         let shared = self.shared(operation)?;
-        let answer = shared.writes.submit(operation, run, on_abandoned);
+        let answer = shared.writes.submit_with(operation, is_lasting, run, on_abandoned);
         let explain = || shared.explain_waiting(operation);
         let result = match answer {
             Ok(answer) => answer.within(&**self.context.runtime(), shared.config.timeout, explain).await,
@@ -220,7 +221,7 @@ impl LocalSession {
     /// Confirms a renewal that came after the deadline. Under the write lock no process can be
     /// ending the session, so the new deadline counts if the session is alive.
     async fn confirm(&self, number: SessionNumber) -> Result<(), Error> {
-        self.write(RENEW, move |transaction| transaction.require_alive(number, RENEW), None).await
+        self.write(RENEW, false, move |transaction| transaction.require_alive(number, RENEW), None).await
     }
 }
 
@@ -252,8 +253,9 @@ impl SessionProtocol for LocalSession {
     async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
         let number = self.lease().number;
         let (namespace, undo) = (self.namespace.clone(), self.undo(&txn));
+        let is_lasting = txn.is_lasting();
         let run = move |transaction: &mut WriteTxn<'_>| transaction.commit(number, &namespace, &txn);
-        self.write(COMMIT, run, Some(undo)).await
+        self.write(COMMIT, is_lasting, run, Some(undo)).await
     }
 
     async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
@@ -299,7 +301,7 @@ impl SessionProtocol for LocalSession {
             transaction.require_alive(own, END)?;
             transaction.end_session(number)
         };
-        self.write(END, run, None).await
+        self.write(END, false, run, None).await
     }
 
     async fn close(self: &Arc<Self>) -> Result<(), Error> {

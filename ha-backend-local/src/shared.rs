@@ -108,7 +108,7 @@ impl Shared {
                 .with_source(error)
         })?;
         let folder = beside(&config.path, "-live");
-        access::refuse_foreign(&folder, Some(&config.path))?;
+        access::refuse_planted(&config.path)?;
         match fs::DirBuilder::new().mode(0o770).create(&folder) {
             Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => return Err(at(error)),
             _ => {}

@@ -16,7 +16,7 @@ use rustix::io::Errno;
 use rustix::process::geteuid;
 
 use crate::error::OPEN;
-use crate::files::folder_of;
+use crate::files::{beside, folder_of};
 
 /// The advice for a link among the files of a store.
 pub(crate) const LINK: &str =
@@ -79,25 +79,27 @@ fn of_writers(mode: u32) -> u32 {
     write | (write << 1)
 }
 
-/// Refuses a path with a link that another user laid in a world-writable folder.
-pub(crate) fn refuse_foreign_links(path: &Path) -> Result<(), Error> {
-    let is_link = |path: &&Path| fs::symlink_metadata(path).is_ok_and(|found| found.is_symlink());
-    path.ancestors().filter(is_link).try_for_each(|link| refuse_foreign(link, None))
+/// Refuses a store if another user has created one of its files or folders, or a link on its path, in a
+/// world-writable folder such as `/tmp`.
+pub(crate) fn refuse_planted(database: &Path) -> Result<(), Error> {
+    database.ancestors().try_for_each(refuse_foreign)?;
+    ["-wal", "-shm", "-journal", "-live"]
+        .iter()
+        .try_for_each(|suffix| refuse_foreign(&beside(database, suffix)))
 }
 
-/// Refuses a file that another user created in a world-writable folder, such as `/tmp`. Files of
-/// root and of the owner of `companion` are accepted.
-pub(crate) fn refuse_foreign(path: &Path, companion: Option<&Path>) -> Result<(), Error> {
+/// The files of root, and of the owner of their folder, are accepted.
+fn refuse_foreign(path: &Path) -> Result<(), Error> {
     let owner = |path: &Path| fs::symlink_metadata(path).ok().map(|found| found.uid());
     let Some(found) = owner(path) else { return Ok(()) };
     let is_open = fs::metadata(folder_of(path)).is_ok_and(|folder| folder.mode() & 0o002 != 0);
-    let is_known = [0, geteuid().as_raw()].contains(&found) || companion.and_then(owner) == Some(found);
+    let is_known = [0, geteuid().as_raw()].contains(&found) || owner(folder_of(path)) == Some(found);
     if !is_open || is_known {
         return Ok(());
     }
     Err(Error::new(ErrorKind::Denied, OPEN).on(path.display()).because(format_args!(
-        "user {found} created it in a folder where every user may create files, and could lead this process to \
-         other files; choose a folder of the service's own"
+        "user {found} created it in a folder where every user may create files, and can read or replace the \
+         store; run as that user, or choose a folder of the service's own"
     )))
 }
 

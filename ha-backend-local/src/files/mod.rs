@@ -28,7 +28,7 @@ pub(crate) fn folder_of(path: &Path) -> &Path {
 
 /// The path with all links resolved. The file need not exist yet.
 pub(crate) fn canonical(path: &Path) -> Result<PathBuf, Error> {
-    access::refuse_foreign_links(path)?;
+    access::refuse_planted(&std::path::absolute(path).map_err(|error| refused(path, &error))?)?;
     if let Ok(path) = fs::canonicalize(path) {
         return Ok(path);
     }

@@ -65,6 +65,9 @@ fn obstacle(name: &str) -> Option<&'static str> {
     if name == disk::COPYING && disk::maker().is_none() {
         return Some("ignored: there is no mkfs.btrfs; it comes with btrfs-progs");
     }
+    if name == power::OF_DISK && !power::can_mount_a_disk() {
+        return Some("ignored: this user may not mount a loop device, or there is no mkfs.ext4");
+    }
     let needs_others = files::OTHERS.contains(&name) || users::OTHERS.contains(&name);
     (needs_others && !start::is_root()).then_some("ignored: this user cannot start processes of another one")
 }

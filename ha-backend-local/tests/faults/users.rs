@@ -131,6 +131,13 @@ fn foreign() {
     lchown(&link, Some(NOBODY), Some(NOBODY)).unwrap();
     refused("two.db");
     assert_eq!(fs::read_dir(target.path()).unwrap().count(), 0);
+    // A database or a log that the other user can read, and a folder of that user.
+    for (planted, store) in [("three.db", "three.db"), ("four.db-wal", "four.db"), ("five", "five/ha.db")] {
+        let path = all.path().join(planted);
+        if store.contains('/') { fs::create_dir(&path) } else { fs::write(&path, "") }.unwrap();
+        chown(&path, Some(NOBODY), Some(NOBODY)).unwrap();
+        refused(store);
+    }
 }
 
 /// The folder and the file are made as the manual says.
