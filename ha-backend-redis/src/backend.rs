@@ -131,6 +131,7 @@ fn capabilities_of(config: &RedisConfig) -> Capabilities {
     // A primary that was replaced, and does not know it yet, answers from its old state.
     capabilities.linearizable_reads = false;
     capabilities.survives_failover = false;
+    capabilities.may_be_volatile = !config.accepts_loss;
     capabilities.lists_collections = true;
     capabilities.has_clock = true;
     // A mailbox leaves out long values, but the release notice of a lock is short.
@@ -208,14 +209,17 @@ impl SessionProtocol for RedisSession {
         let operation = "examine the store";
         let (session, ttl) = (&self.inner, self.inner.context.ttl());
         let hold = session.config().hold;
+        let examine = || async { session.risk_of_loss().await.map_err(|it| it.into_error(operation)) };
+        let mut risks = Vec::from_iter(session.retry(operation, examine).await?);
         // The opening has told the longest ttl on record, so a fleet with one ttl needs no request.
         if ttl.is_some_and(|ttl| session.history.known().hold <= micros(least_hold(hold).max(ttl))) {
-            return Ok(Vec::new());
+            return Ok(risks);
         }
         let call = Call::new(Script::Ttls, session.caller());
         let answer = session.retry(operation, || session.request(operation, &call)).await?;
         let ttls = answer.ttls().map_err(|failure| failure.into_error(operation))?;
-        Ok(Vec::from_iter(ttls.risk(hold, ttl)))
+        risks.extend(ttls.risk(hold, ttl));
+        Ok(risks)
     }
 
     fn move_hooks(self: &Arc<Self>) -> Option<Arc<dyn MoveHooks>> {

@@ -126,6 +126,11 @@ impl Client {
         self.topology.vouch(&self.dialer, primary).await
     }
 
+    /// Like [`vouch`](Self::vouch), and they have heard of it within `span`.
+    pub(crate) async fn vouch_within(&self, primary: &Primary, span: Duration) -> bool {
+        self.topology.vouch_within(&self.dialer, primary, span).await
+    }
+
     /// How many replicas have to follow the primary of `channel`.
     pub(crate) fn wanted_replicas(&self, channel: &Channel) -> usize {
         match self.dialer.config.acks {

@@ -5,6 +5,7 @@
 //! connection that was closed long ago.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
 use ha_core::backend::{Attempt, CommitProtocol, EndReason, OpSlot, OpSlots, fence_off, lock};
@@ -37,6 +38,8 @@ pub(crate) struct RedisSession {
     pub(crate) capabilities: Arc<Capabilities>,
     op_slots: OpSlots,
     batcher: Arc<Batcher>,
+    /// That of the commits that wait for replicas.
+    lasting: Arc<Batcher>,
 }
 
 /// Leaves out the commits that wait, which hold the values of the user.
@@ -85,7 +88,9 @@ impl CommitProtocol for RedisSession {
     }
 
     async fn send(self: &Arc<Self>, pending: &mut PendingTxn, epoch: u64) -> Result<Attempt, Error> {
-        match self.batcher.send(&self.inner, &pending.plan, pending.op_slot.number(), epoch).await {
+        let waits = pending.plan.txn().is_lasting() && self.inner.is_replicated.load(Ordering::Relaxed);
+        let batcher = if waits { &self.lasting } else { &self.batcher };
+        match batcher.send(&self.inner, &pending.plan, pending.op_slot.number(), epoch).await {
             Ok(Decided::Done(done)) => Ok(self.done(pending, done)),
             Ok(Decided::Refused(keys)) => {
                 Ok(Attempt::Decided(Outcome::Conflict(Conflict::new(keys, self.lineage()))))
@@ -120,14 +125,29 @@ impl CommitProtocol for RedisSession {
     }
 
     /// Slots vanish with their session, so the script also checks that the session lives.
+    ///
+    /// A lasting commit is found only once the replicas have it. If a failover loses it first, the next
+    /// attempt finds no mark, and the commit is sent again.
     async fn find(self: &Arc<Self>, pending: &PendingTxn, _epoch: u64) -> Result<Option<Revision>, Error> {
         let op_slot = format!("{:04}", pending.op_slot.number());
         let call = Call::new(Script::Find, self.inner.caller()).with(op_slot);
-        let mark = self.inner.request(COMMIT, &call).await?.mark().map_err(|failure| {
+        let (session, failed) = (&self.inner, |failure: Failure| failure.into_error(COMMIT));
+        let is_lasting = pending.plan.txn().is_lasting();
+        let waits = is_lasting && session.is_replicated.load(Ordering::Relaxed);
+        let channel = session.lane(waits).channel(&session.client).await.map_err(failed)?;
+        let answer = session.call_on(&channel, &call, session.config().timeout).await.map_err(failed)?;
+        if answer.status == Status::Lost {
+            return Err(session.end(EndReason::Lost).error(COMMIT));
+        }
+        let mark = answer.mark().map_err(|failure| {
             log::error!(session = %self.inner.id(), %failure, "cannot resolve a commit");
             failure.into_error(COMMIT)
         })?;
-        Ok(pending.plan.applied_at(mark).map(Revision::new))
+        let applied = pending.plan.applied_at(mark).map(Revision::new);
+        if is_lasting && applied.is_some() {
+            session.await_replicas_of_all(&channel).await.map_err(failed)?;
+        }
+        Ok(applied)
     }
 
     async fn read_back(
@@ -156,7 +176,14 @@ impl CommitProtocol for RedisSession {
 
 impl RedisSession {
     pub(crate) fn new(inner: Arc<SessionInner>, capabilities: Arc<Capabilities>) -> Self {
-        Self { inner, capabilities, op_slots: OpSlots::new(1..=OP_SLOTS_MAX), batcher: Arc::default() }
+        let lasting = Arc::new(Batcher { is_lasting: true, ..Batcher::default() });
+        Self {
+            inner,
+            capabilities,
+            op_slots: OpSlots::new(1..=OP_SLOTS_MAX),
+            batcher: Arc::default(),
+            lasting,
+        }
     }
 
     fn done(&self, pending: &mut PendingTxn, mut done: Done) -> Attempt {
@@ -252,7 +279,11 @@ const BATCH_TASKS_MAX: usize = 2;
 ///
 /// Gain: 1.3 times the acquisitions with 64 mutexes at once on one session (test profile).
 #[derive(Debug, Default)]
-pub(crate) struct Batcher(Mutex<State>);
+pub(crate) struct Batcher {
+    state: Mutex<State>,
+    /// Whether it uses the connection of lasting commits.
+    is_lasting: bool,
+}
 
 #[derive(Debug, Default)]
 struct State {
@@ -276,7 +307,7 @@ struct Alone<'a>(&'a Batcher);
 
 impl Drop for Alone<'_> {
     fn drop(&mut self) {
-        lock(&self.0.0).is_alone = false;
+        lock(&self.0.state).is_alone = false;
     }
 }
 
@@ -302,7 +333,7 @@ impl BatchTask {
     async fn run(mut self) {
         while let Some(batch) = self.batcher.next() {
             let plans: Vec<_> = batch.iter().map(|queued| (&*queued.plan, queued.op_slot)).collect();
-            let decided = send_batch(&self.session, batch[0].epoch, &plans).await;
+            let decided = send_batch(&self.session, self.batcher.is_lasting, batch[0].epoch, &plans).await;
             for (queued, decided) in batch.into_iter().zip(decided) {
                 // The commit may have been dropped with its runtime.
                 queued.answer.send(decided).ok();
@@ -322,7 +353,7 @@ impl Batcher {
         epoch: u64,
     ) -> Result<Decided, Failure> {
         if let Some(_alone) = self.alone() {
-            let decided = send_batch(session, epoch, &[(&**plan, op_slot)]).await.pop();
+            let decided = send_batch(session, self.is_lasting, epoch, &[(&**plan, op_slot)]).await.pop();
             return decided
                 .unwrap_or_else(|| Err(malformed("it does not report the outcome of a transaction")));
         }
@@ -338,7 +369,7 @@ impl Batcher {
 
     /// Lets a transaction go alone if no other one is under way.
     fn alone(&self) -> Option<Alone<'_>> {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         let is_free = !state.is_alone && state.tasks == 0;
         state.is_alone |= is_free;
         // The guard is built lazily, since dropping one takes the lock.
@@ -347,7 +378,7 @@ impl Batcher {
 
     /// Queues a transaction. Returns whether the caller has to start a batch task.
     fn put(&self, queued: Queued) -> bool {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         state.waiting.push_back(queued);
         let is_needed = state.tasks < BATCH_TASKS_MAX;
         state.tasks += usize::from(is_needed);
@@ -356,7 +387,7 @@ impl Batcher {
 
     /// The next batch; `None` if the queue is empty, which ends the task.
     fn next(&self) -> Option<Vec<Queued>> {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         let (mut batch, mut steps, mut written) = (Vec::new(), 0, BTreeSet::new());
         let share = SHARE_MIN.max(state.waiting.len() / 2);
         while batch.len() < share
@@ -385,7 +416,7 @@ impl Batcher {
 
     /// Notes that a batch task ended early. The last one returns the transactions that stay unsent.
     fn abandon(&self) -> VecDeque<Queued> {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         state.tasks -= 1;
         if state.tasks == 0 { std::mem::take(&mut state.waiting) } else { VecDeque::new() }
     }
@@ -394,15 +425,38 @@ impl Batcher {
 /// Sends transactions in one call, and returns what became of each.
 async fn send_batch(
     session: &SessionInner,
+    is_lasting: bool,
     epoch: u64,
     batch: &[(&Plan, u32)],
 ) -> Vec<Result<Decided, Failure>> {
-    let answered = session.call(&session.requests, &call(session, epoch, batch)).await;
     let plans = || batch.iter().map(|(plan, _)| *plan);
-    match answered.and_then(|answer| decided(&answer, plans())) {
-        Ok(all) => all.into_iter().map(Ok).collect(),
-        Err(failure) => plans().map(|_| Err(failure.clone())).collect(),
-    }
+    let send = async {
+        let channel = session.lane(is_lasting).channel(&session.client).await?;
+        let answer =
+            session.call_on(&channel, &call(session, epoch, batch), session.config().timeout).await?;
+        let all = decided(&answer, plans())?;
+        let lasting = || plans().zip(&all).filter(|(plan, _)| plan.txn().is_lasting()).map(|(_, it)| it);
+        // The caller of a conflict may rely on what another commit has written, such as an item with its id.
+        let replicated = if lasting().any(|it| matches!(it, Decided::Done(_))) {
+            Box::pin(session.await_replicas(&channel)).await
+        } else if lasting().any(|it| matches!(it, Decided::Refused(_))) {
+            Box::pin(session.await_replicas_of_all(&channel)).await
+        } else {
+            Ok(())
+        };
+        Ok::<_, Failure>((all, replicated))
+    };
+    let (all, replicated) = match send.await {
+        Ok(sent) => sent,
+        Err(failure) => return plans().map(|_| Err(failure.clone())).collect(),
+    };
+    let settle = |(plan, decided): (&Plan, Decided)| match (&replicated, &decided) {
+        (Err(failure), Decided::Done(_) | Decided::Refused(_)) if plan.txn().is_lasting() => {
+            Err(Failure::new(FailureKind::Unknown, failure))
+        }
+        _ => Ok(decided),
+    };
+    plans().zip(all).map(settle).collect()
 }
 
 /// The call that commits `batch` if the session is in `epoch`.

@@ -1,6 +1,7 @@
 //! The configuration: where the store is, the options of its URL, and TLS.
 
 use std::fmt;
+use std::net::IpAddr;
 use std::num::NonZeroU8;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -33,6 +34,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1);
 /// | `?hold=60s` | [`recovery_hold`](Self::recovery_hold) | 10 s, or a longer ttl that is known |
 /// | `?first_use=grant` | [`trust_first_use`](Self::trust_first_use) | a namespace that is not there may have been lost |
 /// | `?eviction=accept` | [`accept_eviction`](Self::accept_eviction) | a server that evicts any key is refused |
+/// | `?durability=none` | [`accept_loss`](Self::accept_loss) | items, jobs and values need a log or a replica, and wait for the replicas |
 /// | `?ca=`, `?cert=`, `?key=`, `?domain=` | [`tls`](Self::tls) | with `rediss…:` the certificate authorities of the system |
 ///
 /// `Debug` shows no password.
@@ -53,6 +55,7 @@ pub struct RedisConfig {
     pub(crate) hold: Duration,
     pub(crate) trusts_first_use: bool,
     pub(crate) accepts_eviction: bool,
+    pub(crate) accepts_loss: bool,
     pub(crate) tls: Option<RedisTls>,
 }
 
@@ -123,6 +126,7 @@ impl RedisConfig {
             hold: Duration::ZERO,
             trusts_first_use: false,
             accepts_eviction: false,
+            accepts_loss: false,
             tls: None,
         }
     }
@@ -267,6 +271,13 @@ impl RedisConfig {
         self
     }
 
+    /// Accepts that a crash or a failover loses acknowledged items, records of jobs and shared values. They
+    /// then wait for no replica, and a server without an append-only file takes them.
+    pub fn accept_loss(mut self) -> Self {
+        self.accepts_loss = true;
+        self
+    }
+
     /// Uses TLS. Reads the files now to check them, and again for each connection.
     ///
     /// # Errors
@@ -281,18 +292,26 @@ impl RedisConfig {
         Ok(self)
     }
 
+    /// Whether a certificate for `host`, which a sentinel or a node may have announced, proves a server of
+    /// this store. A public authority signs for the owner of any name, so that name has to be related.
+    pub(crate) fn is_proven_by_name(&self, host: &str) -> bool {
+        if self.tls.as_ref().is_none_or(|tls| tls.ca.is_some() || tls.domain.is_some()) {
+            return true;
+        }
+        let mut named = self.site.addresses().iter().filter_map(|address| match address {
+            Address::Tcp { host, .. } => Some(host),
+            Address::Socket(_) => None,
+        });
+        named.any(|named| is_related(host, named))
+    }
+
     /// Refuses a host that `new` accepts but that cannot be reached.
     pub(crate) fn check(&self) -> Result<(), Error> {
-        let addresses: &[Address] = match &self.site {
-            Site::One(address) => std::slice::from_ref(address),
-            Site::Sentinel { sentinels, .. } => sentinels,
-            Site::Cluster(nodes) => nodes,
-        };
         let is_host = |address: &Address| match address {
             Address::Tcp { host, .. } => !host.is_empty() && !host.contains(['@', '/']),
             Address::Socket(_) => true,
         };
-        if addresses.iter().all(is_host) {
+        if self.site.addresses().iter().all(is_host) {
             return Ok(());
         }
         // The error does not show the host, which may contain a password.
@@ -336,6 +355,7 @@ const OPTIONS: &[&str] = &[
     "hold",
     "first_use",
     "eviction",
+    "durability",
     "acks",
     "failover",
     "db",
@@ -393,6 +413,9 @@ impl RedisConfig {
         }
         if options.choice("eviction", &[("accept", true), ("refuse", false)])? == Some(true) {
             config = config.accept_eviction();
+        }
+        if options.accepts_loss()? {
+            config = config.accept_loss();
         }
         options.require_tls_for(&["ca", "cert", "key", "domain"], "rediss instead of redis")?;
         if url.is_tls() {
@@ -500,9 +523,33 @@ pub(crate) enum Site {
 }
 
 impl Site {
+    /// The addresses in the URL.
+    fn addresses(&self) -> &[Address] {
+        match self {
+            Self::One(address) => std::slice::from_ref(address),
+            Self::Sentinel { sentinels, .. } => sentinels,
+            Self::Cluster(nodes) => nodes,
+        }
+    }
+
     /// Whether sentinels or a cluster can replace the primary.
     pub(crate) fn has_failover(&self) -> bool {
         !matches!(self, Self::One(_))
+    }
+}
+
+/// Whether `host` is `named`, lies in its parent domain, or is one that no public authority signs for.
+fn is_related(host: &str, named: &str) -> bool {
+    let [host, named] = [host, named].map(|name| name.trim_end_matches('.').to_ascii_lowercase());
+    let parent = named.split_once('.').map(|(_, parent)| parent).filter(|parent| parent.contains('.'));
+    match host.parse() {
+        _ if host == named => true,
+        Ok(IpAddr::V4(address)) => address.is_private() || address.is_loopback(),
+        Ok(IpAddr::V6(address)) => address.is_unique_local() || address.is_loopback(),
+        Err(_) => {
+            host.ends_with(&format!(".{}", parent.unwrap_or(&named)))
+                || host.rsplit_once('.').is_none_or(|(_, top)| ["local", "internal", "svc"].contains(&top))
+        }
     }
 }
 

@@ -57,9 +57,26 @@ impl ServerInfo {
     }
 }
 
+/// Counts the replicas in `INFO replication`. One that is still making its first copy does not count.
+pub(crate) fn online(replication: &str) -> usize {
+    replication.lines().filter(|line| line.starts_with("slave") && line.contains("state=online")).count()
+}
+
+/// The number of `field` in an answer of `INFO`.
+pub(crate) fn counted(info: &str, field: &str) -> Option<u64> {
+    info.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':')?.trim().parse().ok())
+}
+
 #[cfg(test)]
 mod tests {
-    use super::ServerInfo;
+    use super::{ServerInfo, online};
+
+    #[test]
+    fn a_replica_follows_once_it_has_copied_everything() {
+        let replication = "role:master\r\nconnected_slaves:2\r\nslave0:ip=::1,port=1,state=online,offset=7,lag=0\r\n\
+            slave1:ip=::1,port=2,state=wait_bgsave,offset=0,lag=0\r\nmaster_repl_offset:7\r\n";
+        assert_eq!(online(replication), 1);
+    }
 
     #[test]
     fn a_server_says_what_it_is() {

@@ -66,6 +66,7 @@ mod commit;
 mod condition;
 mod config;
 mod connection;
+mod durability;
 mod error;
 #[cfg(test)]
 mod fuzz_test;

@@ -19,6 +19,7 @@ use tokio::sync::Notify;
 use crate::client::{Channel, Client, LazyChannel};
 use crate::config::{Acks, RedisConfig};
 use crate::error::{Failure, FailureKind};
+use crate::info::online;
 use crate::keys::{self, SESSION_BYTES};
 use crate::rollback::History;
 use crate::scripts::answer::{Answer, Status, malformed};
@@ -47,6 +48,10 @@ pub(crate) struct SessionInner {
     pub(crate) requests: LazyChannel,
     /// Renewals have a connection of their own, so that no large request is in front of them.
     pub(crate) renewals: LazyChannel,
+    /// Carries the lasting commits while the primary has replicas, because a `WAIT` blocks its connection.
+    pub(crate) lasting: LazyChannel,
+    /// Whether the latest renewal has found such a primary.
+    pub(crate) is_replicated: AtomicBool,
     pub(crate) expiry: ExpiryTimer,
     pub(crate) history: Arc<History>,
     /// A task is ending the session on the server, and sets the end afterwards.
@@ -63,6 +68,8 @@ impl SessionInner {
             dispatcher: WatchDispatcher::default(),
             requests: LazyChannel::default(),
             renewals: LazyChannel::default(),
+            lasting: LazyChannel::default(),
+            is_replicated: AtomicBool::new(false),
             expiry: ExpiryTimer::default(),
             history,
             is_closing: AtomicBool::new(false),
@@ -83,6 +90,11 @@ impl SessionInner {
 
     pub(crate) fn now(&self) -> Instant {
         self.context.now()
+    }
+
+    /// The connection of lasting commits, or that of all other requests.
+    pub(crate) fn lane(&self, is_lasting: bool) -> &LazyChannel {
+        if is_lasting { &self.lasting } else { &self.requests }
     }
 
     /// The lineage of an answer that is given now.
@@ -283,6 +295,7 @@ impl SessionInner {
             let answer = answer?;
             if answer.status == Status::Done {
                 channel.primary().saw_replicas(answer.replicas(), self.now());
+                self.saw_followers(channel, answer.replicas());
                 limited?;
             }
             return Ok(answer);
@@ -306,6 +319,7 @@ impl SessionInner {
         };
         let acknowledged = usize::try_from(acknowledged).unwrap_or(0);
         channel.primary().saw_replicas(online(&String::from_utf8_lossy(&replication)), self.now());
+        self.saw_followers(channel, acknowledged);
         let wanted = self.client.wanted_replicas(channel);
         if acknowledged >= wanted {
             return Ok(answer);
@@ -377,12 +391,6 @@ impl fmt::Debug for SessionInner {
             .field("ttl", &self.context.ttl())
             .finish_non_exhaustive()
     }
-}
-
-/// Counts the replicas in `INFO replication`. One that is still making its first copy does not
-/// count.
-fn online(replication: &str) -> usize {
-    replication.lines().filter(|line| line.starts_with("slave") && line.contains("state=online")).count()
 }
 
 /// Each process delays its check by a random time up to this, since the first check serves them
@@ -498,16 +506,9 @@ async fn check_expiry(session: &SessionInner, backoff: &mut Backoff) -> Result<b
 
 #[cfg(test)]
 mod tests {
-    use super::{ExpiryTimer, Spread, online};
+    use super::{ExpiryTimer, Spread};
     use ha_core::runtime::Instant;
     use std::time::Duration;
-
-    #[test]
-    fn a_replica_follows_once_it_has_copied_everything() {
-        let replication = "role:master\r\nconnected_slaves:2\r\nslave0:ip=::1,port=1,state=online,offset=7,lag=0\r\n\
-            slave1:ip=::1,port=2,state=wait_bgsave,offset=0,lag=0\r\nmaster_repl_offset:7\r\n";
-        assert_eq!(online(replication), 1);
-    }
 
     #[test]
     fn looks_in_quick_succession_are_spread_wider_until_there_is_a_pause() {

@@ -23,7 +23,9 @@ impl Subject for OnRedis {
         let address: std::net::SocketAddr = address
             .parse()
             .map_err(|error| Error::new(ErrorKind::InvalidInput, "read address").with_source(error))?;
-        Ok(Arc::new(RedisBackend::new(RedisConfig::new(address.ip().to_string(), address.port()))))
+        Ok(Arc::new(RedisBackend::new(
+            RedisConfig::new(address.ip().to_string(), address.port()).accept_loss(),
+        )))
     }
 }
 

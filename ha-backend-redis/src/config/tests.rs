@@ -105,3 +105,18 @@ fn only_one_server_can_be_declared_as_never_replaced() {
     let refusal = parse("redis+sentinel://h/main?failover=none").unwrap_err().to_string();
     assert!(refusal.contains("failover=none is for one server"), "{refusal}");
 }
+
+#[test]
+fn a_public_certificate_proves_only_a_host_that_is_related_to_the_url() {
+    let config = parse("rediss+sentinel://s1.redis.example.com,203.0.113.7/main").unwrap();
+    for host in
+        ["r1.redis.example.com", "a.b.Redis.example.com.", "203.0.113.7", "10.0.0.5", "redis-0", "r.ns.svc"]
+    {
+        assert!(config.is_proven_by_name(host), "{host}");
+    }
+    for host in ["example.org", "www.example.com", "evilredis.example.com", "203.0.113.8", "2001:db8::1"] {
+        assert!(!config.is_proven_by_name(host), "{host}");
+    }
+    assert!(!parse("rediss+cluster://example.com").unwrap().is_proven_by_name("other.com"));
+    assert!(parse("rediss+cluster://h?domain=db.test").unwrap().is_proven_by_name("other.com"));
+}

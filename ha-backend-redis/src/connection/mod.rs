@@ -204,6 +204,7 @@ impl Dialer {
         security: Option<&TlsClient>,
         broken: CancellationToken,
     ) -> Result<Connection, Failure> {
+        self.refuse_unrelated(route.address)?;
         let stream =
             self.in_time(route.address, self.config.timeout, Box::pin(route.connect(security))).await?;
         Ok(Connection::start(stream, &*self.runtime, broken))
@@ -215,8 +216,22 @@ impl Dialer {
         route: &Route<'_>,
         security: Option<&TlsClient>,
     ) -> Result<Connection, Failure> {
+        self.refuse_unrelated(route.address)?;
         let stream = Box::pin(route.connect(security)).await?;
         Ok(Connection::start(stream, &*self.runtime, CancellationToken::new()))
+    }
+
+    /// Keeps the password from a host that has merely been announced.
+    fn refuse_unrelated(&self, address: &Address) -> Result<(), Failure> {
+        match address {
+            Address::Tcp { host, .. } if !self.config.is_proven_by_name(host) => {
+                let text = format!("{address} was announced, but is outside the domain of the url's hosts");
+                Err(Failure::new(FailureKind::NotSent, text).advising(
+                    "if it belongs to the store, add it to the url, or set the option ca or domain",
+                ))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Gives `asking` up after `limit`. It must change nothing on the server.

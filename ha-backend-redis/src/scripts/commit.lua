@@ -185,6 +185,13 @@ return answer('K')
 if not state[3] then return answer('L') end
 return answer('K', call('HGET', STATE, 'o' .. sub(ARGV[3], 2) .. take()))
 
+--- touch
+-- Writes the row of a session again. A replica that acknowledges this has all earlier writes.
+if not state[3] then return answer('L') end
+call('HDEL', STATE, ARGV[3])
+call('HSET', STATE, ARGV[3], state[3])
+return answer('K')
+
 --- undo
 -- Deletes incarnations that a dropped commit of the session created.
 if not state[3] then return answer('L') end

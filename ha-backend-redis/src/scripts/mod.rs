@@ -29,6 +29,8 @@ pub(crate) enum Script {
     Watch,
     Fence,
     Find,
+    /// A write without effect, which a `WAIT` can follow.
+    Touch,
     Commit,
     /// A commit with a take.
     Take,
@@ -52,7 +54,7 @@ const COMMIT: &str = include_str!("commit.lua");
 const WITHOUT_TAKE: &str = "local choose, take_chosen, reported";
 
 impl Script {
-    pub(crate) const ALL: [Self; 15] = [
+    pub(crate) const ALL: [Self; 16] = [
         Self::Open,
         Self::Renew,
         Self::Check,
@@ -60,6 +62,7 @@ impl Script {
         Self::Watch,
         Self::Fence,
         Self::Find,
+        Self::Touch,
         Self::Commit,
         Self::Take,
         Self::Undo,
@@ -96,6 +99,7 @@ impl Script {
             Self::Watch => (false, &[page, section(WATCH, "watch")]),
             Self::Fence => (true, &[section(COMMIT, "fence")]),
             Self::Find => (true, &[section(COMMIT, "find")]),
+            Self::Touch => (false, &[section(COMMIT, "touch")]),
             Self::Commit => (false, &[page, WITHOUT_TAKE, commit]),
             Self::Take => (false, &[page, include_str!("take.lua"), commit]),
             Self::Undo => (true, &[section(COMMIT, "undo")]),

@@ -14,7 +14,7 @@ call('ZADD', DEADLINES, deadline, session)
 -- zero.
 if ttl < ANNOUNCED_TTL and deadline < sub(head, 17, 32) then broadcast('S' .. digits(ttl)) end
 settle(ttl)
-return answer('K', (is_new and 'new' or '') .. sub(head, 103, 118))
+return answer('K', (is_new and 'new' or '') .. (string.match(replication, 'connected_slaves:%d+') or '') .. sub(head, 103, 118))
 
 --- renew
 -- Renews a session. Its deadline never moves back, even if the server's clock does.

@@ -1,6 +1,7 @@
 //! What a node of a cluster says about a slot, and which slot a key has.
 
 use std::collections::{BTreeMap, HashSet};
+use std::time::Duration;
 
 use redis::Value;
 
@@ -8,6 +9,8 @@ use super::primary::Report;
 use crate::config::{Address, is_host};
 
 const SLOTS: u16 = 16_384;
+/// The default of `cluster-node-timeout`. No node reports the setting.
+const NODE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The slot of a key. The text between its first `{` and the next `}` decides, unless it is empty.
 pub(crate) fn slot(key: &str) -> u16 {
@@ -44,12 +47,15 @@ pub(crate) fn report(
     let mut known = HashSet::new();
     let addresses = ranges.iter().map(|range| &range.address);
     let known = addresses.filter(|address| known.insert(*address)).cloned().collect();
+    let replicas = || nodes.values().filter(|node| node.master == owner.id && !node.is("nofailover"));
     Ok(Report {
         address: owner.address.clone(),
         name: owner.id.clone(),
         epoch: node.epoch,
-        is_well: !node.is("fail") && !node.is("fail?"),
-        replicas: nodes.values().filter(|node| node.master == owner.id && !node.is("nofailover")).count(),
+        is_well: !node.is_failing(),
+        // A primary that was cut off would have been given up together with its replicas.
+        silence: if replicas().all(Node::is_failing) { Duration::ZERO } else { NODE_TIMEOUT },
+        replicas: replicas().count(),
         is_voter: nodes.values().any(|node| node.is("myself") && node.votes()),
         voters: nodes.values().filter(|node| node.votes()).count(),
         quorum: 0,
@@ -120,6 +126,10 @@ impl<'a> Node<'a> {
 
     fn is(&self, flag: &str) -> bool {
         self.flags.split(',').any(|found| found == flag)
+    }
+
+    fn is_failing(&self) -> bool {
+        self.is("fail") || self.is("fail?")
     }
 
     fn votes(&self) -> bool {

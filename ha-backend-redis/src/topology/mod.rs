@@ -209,8 +209,14 @@ impl Topology {
     /// Whether most voters on a failover say now that `primary` is in office and well, and none
     /// knows a successor.
     pub(crate) async fn vouch(&self, dialer: &Dialer, primary: &Primary) -> bool {
+        self.vouch_within(dialer, primary, Duration::MAX).await
+    }
+
+    /// Like [`vouch`](Self::vouch), and they have heard of it within `span`.
+    pub(crate) async fn vouch_within(&self, dialer: &Dialer, primary: &Primary, span: Duration) -> bool {
         let Some(question) = &self.question else { return false };
-        let says_so = |one: &&Report| one.is_voter && one.is_well && one.name == primary.name;
+        let says_so =
+            |one: &&Report| one.is_voter && one.is_well && one.name == primary.name && one.silence <= span;
         // Each renewal would otherwise wait for a voter that is gone.
         let is_decided = |reports: &[Report]| {
             let known = lock(&self.known).voters.max(self.named.len());

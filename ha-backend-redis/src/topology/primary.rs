@@ -9,6 +9,7 @@ use ha_core::runtime::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::Address;
+use crate::durability::Followers;
 
 /// Sentinels learn of replicas from the primary every ten seconds. A follower that none of them
 /// knows after this time cannot take over: it is a program such as a backup.
@@ -24,6 +25,8 @@ pub(crate) struct Report {
     pub(crate) epoch: u64,
     /// It does not seem to be down, and no failover is under way.
     pub(crate) is_well: bool,
+    /// If it is well, it was not cut off this long ago.
+    pub(crate) silence: Duration,
     /// How many of its replicas could take over.
     pub(crate) replicas: usize,
     /// Whether the reporter has a vote on a failover. `voters` counts those that have one.
@@ -55,6 +58,7 @@ pub(crate) struct Primary {
     /// The id of the server that the first connection has reached.
     server: OnceLock<Option<String>>,
     seen: Mutex<Seen>,
+    pub(crate) followers: Mutex<Followers>,
     /// The turn of the last attempt to connect, until an attempt succeeds.
     last_turn: Mutex<Option<u64>>,
     replaced: CancellationToken,
@@ -76,6 +80,7 @@ impl Primary {
             replicas: AtomicUsize::new(found.replicas),
             server: OnceLock::new(),
             seen: Mutex::default(),
+            followers: Mutex::default(),
             last_turn: Mutex::default(),
             replaced: CancellationToken::new(),
         }
@@ -90,6 +95,7 @@ impl Primary {
             replicas: AtomicUsize::new(0),
             server: OnceLock::new(),
             seen: Mutex::default(),
+            followers: Mutex::default(),
             last_turn: Mutex::default(),
             replaced: CancellationToken::new(),
         }

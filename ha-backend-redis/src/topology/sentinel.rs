@@ -1,5 +1,7 @@
 //! What a sentinel says about a primary.
 
+use std::time::Duration;
+
 use redis::Value;
 
 use super::primary::{Report, Sentinel};
@@ -39,6 +41,7 @@ pub(crate) fn report(told: &Value, named: &Value) -> Result<Report, &'static str
         epoch,
         // Any further flag means that it is down, or being replaced.
         is_well: flags == "master",
+        silence: Duration::from_millis(number("last-ok-ping-reply").unwrap_or(0)),
         replicas: count("num-slaves").ok_or("it does not count the replicas")?,
         is_voter: true,
         voters: count("num-other-sentinels").ok_or("it does not count the sentinels")?.saturating_add(1),

@@ -7,6 +7,7 @@
 mod commits;
 mod deployments;
 mod dropped;
+mod durability;
 #[path = "../support/gateway.rs"]
 mod gateway;
 mod holds;
@@ -47,6 +48,7 @@ fn main() -> ExitCode {
         refusals::TESTS,
         tokens::TESTS,
         holds::TESTS,
+        durability::TESTS,
         restore::TESTS,
         released::TESTS,
         mailboxes::TESTS,

@@ -57,7 +57,7 @@ impl Store {
             Self::Local(folder) => format!("local://{}/ha.db", folder.path().display()),
             Self::Etcd(_) => format!("etcd://{address}"),
             Self::ZooKeeper(_) => format!("zk://{address}"),
-            Self::Redis(_) => format!("redis://{address}?first_use=grant"),
+            Self::Redis(_) => format!("redis://{address}?first_use=grant&durability=none"),
             Self::Postgres(postgres) => postgres.url(),
             Self::Mysql(mysql) => mysql.url(),
         }

@@ -69,7 +69,7 @@ impl Endpoint<'_> {
         match store {
             Store::Etcd => format!("etcd://{address}"),
             Store::ZooKeeper => format!("zk://{address}"),
-            Store::Redis => format!("redis://{address}?first_use=grant"),
+            Store::Redis => format!("redis://{address}?first_use=grant&durability=none"),
             Store::Postgres => format!("postgres://app@{address}/app"),
             Store::MySql => format!("mysql://app@{address}/app"),
             Store::Kubernetes => format!("kubernetes://?first_use=grant&kubeconfig={}", kubeconfig.display()),
