@@ -60,6 +60,7 @@ impl MysqlBackend {
                                     longest ttl that any process has used in this namespace";
         // A promoted replica may lack commits, and the old primary may keep answering.
         capabilities.linearizable_reads = config.failover == Failover::None;
+        capabilities.may_be_volatile = !config.accepts_loss;
         capabilities.survives_failover = config.failover == Failover::None;
         capabilities.exclusive_in_failover = config.failover != Failover::Async;
         Self {

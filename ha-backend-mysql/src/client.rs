@@ -15,12 +15,14 @@ use ha_core::backend::{Question, Resolver, Search, lock};
 use ha_core::runtime::{Runtime, within};
 use ha_core::{Error, ErrorKind, PasswordSource, Secret, log};
 use mysql_async::prelude::Queryable;
-use mysql_async::{Conn, DriverError, OptsBuilder};
+use mysql_async::{Conn, OptsBuilder};
+use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::call::{Results, Row, literal};
 use crate::config::{Endpoint, Failover, MysqlConfig};
 use crate::error::{At, Failure, unavailable};
 use crate::primary::{self, HIDDEN_REPLICAS, Probe};
+use crate::relay::{Refusal, Relay, Target};
 use crate::schema;
 
 /// How long the server keeps the idle connections of a dead process, in seconds.
@@ -62,6 +64,8 @@ pub(crate) struct Connection {
     timeout: Duration,
     /// The server's `max_allowed_packet`.
     packet_max: usize,
+    /// Ends the relay.
+    _close: DropGuard,
 }
 
 /// A server that has answered.
@@ -283,49 +287,35 @@ impl Dialer {
     ) -> Result<Connection, Error> {
         let config = &self.servers.config;
         let options = OptsBuilder::default()
-            .user(Some(&config.user))
             .pass(password.map(Secret::expose))
             .db_name(Some(&config.database))
             .prefer_socket(false)
-            .tcp_keepalive(Some(Duration::from_secs(30)))
             // Without these two, the library would ask the server for them.
             .max_allowed_packet(Some(PACKET_MAX))
             .wait_timeout(Some(WAIT_TIMEOUT as usize));
-        let (name, port) = match endpoint {
-            Endpoint::Socket(path) => {
-                return self.log_in(operation, endpoint, options.socket(Some(path))).await;
-            }
-            Endpoint::Host { name, port } => (name, *port),
-        };
-        let tls = config.tls.for_connection();
-        let tls = tls.map_err(|reason| Error::new(ErrorKind::Denied, operation).because(reason))?;
-        let options = options.ip_or_hostname(name).tcp_port(port).ssl_opts(tls);
-        self.log_in(operation, endpoint, options.resolved_ips(address.map(|address| [address.ip()]))).await
-    }
-
-    async fn log_in(
-        &self,
-        operation: &'static str,
-        endpoint: &Endpoint,
-        options: OptsBuilder,
-    ) -> Result<Connection, Error> {
-        let config = &self.servers.config;
+        let relayed = CancellationToken::new();
+        let close = relayed.clone().drop_guard();
         let login = async {
-            match Conn::new(options.clone()).await {
-                Err(mysql_async::Error::Driver(DriverError::NoClientSslFlagFromServer))
-                    if config.tls.is_optional() =>
-                {
-                    Conn::new(options.ssl_opts(None)).await
-                }
-                other => other,
-            }
+            let (Endpoint::Host { name, .. }, Some(address)) = (endpoint, address) else {
+                let options = options.user(Some(&config.user)).socket(Some(endpoint.to_string()));
+                return Ok(Conn::new(options)
+                    .await
+                    .map_err(|error| Failure::of(operation, endpoint, error))?);
+            };
+            let client = config.tls.for_connection();
+            let client = client.map_err(|error| {
+                Error::new(ErrorKind::Denied, operation).on(error.subject()).because(error.reason())
+            })?;
+            let target = Target { host: name, address, tls: &config.tls, client: client.as_ref(), password };
+            self.log_in_by_relay(operation, endpoint, options, target, relayed).await
         };
-        let Some(conn) = within(&*self.runtime, config.connect_timeout, login).await else {
+        let Some(conn) = within(&*self.runtime, config.connect_timeout, Box::pin(login)).await else {
             let reason = format_args!("no login within {:?}; is the server running?", config.connect_timeout);
             return Err(unavailable(operation, reason).on(At(endpoint)));
         };
         let mut connection = Connection {
-            conn: conn.map_err(|error| Failure::of(operation, endpoint, error))?,
+            conn: conn?,
+            _close: close,
             endpoint: endpoint.clone(),
             runtime: Arc::clone(&self.runtime),
             timeout: config.timeout,
@@ -334,12 +324,40 @@ impl Dialer {
         connection.prepare(operation).await?;
         Ok(connection)
     }
+
+    /// Logs in, and leaves a task that carries the connection until `relayed` is cancelled.
+    async fn log_in_by_relay(
+        &self,
+        operation: &'static str,
+        endpoint: &Endpoint,
+        options: OptsBuilder,
+        target: Target<'_>,
+        relayed: CancellationToken,
+    ) -> Result<Conn, Error> {
+        let no_port = |error| unavailable(operation, format_args!("cannot listen on loopback: {error}"));
+        let relay = Relay::listen().await.map_err(no_port)?;
+        let own = relay.address().map_err(no_port)?;
+        let options = options.user(Some(relay.user(&self.servers.config.user)));
+        let options =
+            options.ip_or_hostname(own.ip().to_string()).tcp_port(own.port()).resolved_ips(Some([own.ip()]));
+        let carry = async {
+            let refused =
+                |Refusal { kind, reason }| Error::new(kind, operation).on(At(endpoint)).because(reason);
+            let link = relay.log_in(target).await.map_err(refused)?;
+            let task = async move { _ = relayed.run_until_cancelled(link.run()).await };
+            self.runtime.spawn("mysql-relay", Box::pin(task));
+            Ok::<_, Error>(())
+        };
+        let log_in =
+            async { Ok(Conn::new(options).await.map_err(|error| Failure::of(operation, endpoint, error))?) };
+        Ok(tokio::try_join!(biased; carry, log_in)?.1)
+    }
 }
 
 impl Connection {
     /// Sends `sql`, and reads all its results. After a failure without an answer, drop the connection.
     pub(crate) async fn query(&mut self, operation: &'static str, sql: &str) -> Result<Results, Failure> {
-        let Self { conn, endpoint, runtime, timeout, packet_max } = self;
+        let Self { conn, endpoint, runtime, timeout, packet_max, .. } = self;
         if sql.len() >= *packet_max {
             return Err(Failure::unsent(
                 Error::new(ErrorKind::TooLarge, operation).on(At(&*endpoint)).because(format_args!(

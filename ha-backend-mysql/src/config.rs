@@ -10,7 +10,7 @@ use crate::schema;
 use crate::tls::{self, Tls};
 
 const OPTIONS: &[&str] =
-    &["connect_timeout", "failover", "hold", "migrate", "poll", "timeout", "unix_socket"];
+    &["connect_timeout", "durability", "failover", "hold", "migrate", "poll", "timeout", "unix_socket"];
 /// Options of SQLAlchemy and its drivers that concern only the service's own queries.
 const IGNORED: &[&str] = &[
     "autocommit",
@@ -32,6 +32,7 @@ pub struct MysqlConfig {
     pub(crate) database: String,
     pub(crate) tls: Tls,
     pub(crate) failover: Failover,
+    pub(crate) accepts_loss: bool,
     /// Whether the backend installs a missing schema.
     pub(crate) migrates: bool,
     /// The least time for which grants are held back after a rollback.
@@ -99,6 +100,7 @@ impl MysqlConfig {
             database: database.to_owned(),
             tls: Tls::from_options(options)?,
             failover,
+            accepts_loss: options.accepts_loss()?,
             migrates: tls::flag(options, "migrate")?.unwrap_or(true),
             hold: options.duration("hold")?.unwrap_or_default(),
             poll: positive(options, "poll")?.unwrap_or(Duration::from_millis(100)),

@@ -11,9 +11,6 @@ const READ_ONLY: u16 = 45_002;
 const ELSEWHERE: u16 = 45_003;
 const NEWER_FORMAT: u16 = 45_004;
 
-const TLS_ADVICE: &str = "check ssl_ca and ssl_name in the url. The certificate needs a subjectAltName, \
-                          which the one that MySQL generates lacks";
-
 const ROUTINE_EXISTS: u16 = 1_304;
 const NO_SUCH_ROUTINE: u16 = 1_305;
 const NO_SUCH_TABLE: u16 = 1_146;
@@ -46,17 +43,10 @@ impl Failure {
                 let (kind, advice) = classify(error.code).unwrap_or((ErrorKind::Unavailable, "try again"));
                 (kind, format!("{} (error {}); {advice}", error.message, error.code))
             }
-            mysql_async::Error::Driver(DriverError::NoClientSslFlagFromServer) => {
-                (ErrorKind::Denied, "the url asks for TLS, and the server has none".to_owned())
-            }
             mysql_async::Error::Driver(error @ DriverError::UnknownAuthPlugin { .. }) => (
                 ErrorKind::Denied,
                 format!("{error}; give the user caching_sha2_password or mysql_native_password"),
             ),
-            // This is how the stream reports a certificate that it rejects.
-            mysql_async::Error::Io(IoError::Io(error)) if is_of_tls(error) => {
-                (ErrorKind::Denied, format!("{error}; {TLS_ADVICE}"))
-            }
             mysql_async::Error::Io(IoError::Io(error)) => (ErrorKind::Unavailable, error.to_string()),
             other => (ErrorKind::Unavailable, other.to_string()),
         };
@@ -98,10 +88,6 @@ impl From<Failure> for Error {
     fn from(failure: Failure) -> Self {
         failure.error
     }
-}
-
-fn is_of_tls(error: &std::io::Error) -> bool {
-    error.kind() == std::io::ErrorKind::InvalidData && error.to_string().contains("certificate")
 }
 
 /// The kind and the advice for an error by which the server has rolled the transaction back. Any

@@ -25,7 +25,7 @@ pub struct Examination {
     pub is_cluster: bool,
     /// Whether connections prove the identity of the server, by TLS or by a socket of this machine.
     pub is_verified: bool,
-    /// The settings that lose commits, refuse some or allow two holders, each with what to do.
+    /// The settings that refuse some commits or allow two holders, each with what to do.
     pub warnings: Vec<String>,
 }
 
@@ -63,19 +63,6 @@ pub(crate) async fn server(dialer: &Dialer) -> Result<Examination, Error> {
 
 fn warnings<'a>(value: impl Fn(&str) -> &'a str) -> Vec<String> {
     let mut warnings = Vec::new();
-    let lossy = |name: &str| {
-        format!(
-            "{name}={} can lose acknowledged commits in a crash, such as added items; set it to 1",
-            value(name)
-        )
-    };
-    // MariaDB's 3 flushes more often than 1.
-    if !["1", "3"].contains(&value("innodb_flush_log_at_trx_commit")) {
-        warnings.push(lossy("innodb_flush_log_at_trx_commit"));
-    }
-    if value("log_bin") == "ON" && value("sync_binlog") != "1" {
-        warnings.push(lossy("sync_binlog"));
-    }
     if value("max_allowed_packet").parse().is_ok_and(|bytes: u64| bytes < 16 << 20) {
         warnings
             .push("max_allowed_packet refuses the largest transactions; set it to 16M or more".to_owned());

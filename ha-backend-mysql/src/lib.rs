@@ -17,8 +17,7 @@
 //!
 //! # Features
 //!
-//! `tls` (default), `tls-ring` and `tls-own-provider` choose [the provider of TLS](ha_core::tls). The client
-//! library uses the default provider of `rustls`, so the backend installs that one if there is none.
+//! `tls` (default), `tls-ring` and `tls-own-provider` choose [the provider of TLS](ha_core::tls).
 
 // From the bottom up: `config` and `error`; `primary` and `client` find the server to use, and `pool` keeps
 // connections to it; `session` sends a `call`; `txn` and `page` encode its arguments; `commit`, `read`
@@ -37,6 +36,7 @@ mod page;
 mod pool;
 mod primary;
 mod read;
+mod relay;
 mod schema;
 mod session;
 mod tls;

@@ -58,6 +58,8 @@ pub(crate) struct Probe {
     pub(crate) has_binary_log: bool,
     /// `None` if the server does not show its asynchronous replicas, and has no others.
     pub(crate) replicas: Option<u64>,
+    /// The settings by which a crash loses acknowledged commits.
+    pub(crate) lossy_settings: Vec<String>,
 }
 
 impl Identity {
@@ -110,6 +112,12 @@ impl Probe {
         };
         self.identity = Identity { server: value(server).to_owned(), cluster: cluster.to_owned() };
         self.has_binary_log = value("log_bin") == "ON";
+        // MariaDB's 3 flushes more often than 1. With a binary log, a recovery relies on that log.
+        let flushes = ["1", "3"].contains(&value("innodb_flush_log_at_trx_commit"));
+        let flushes_log = !self.has_binary_log || value("sync_binlog") == "1";
+        let settings = [("innodb_flush_log_at_trx_commit", flushes), ("sync_binlog", flushes_log)];
+        let lossy = settings.into_iter().filter(|(_, is_safe)| !is_safe);
+        self.lossy_settings = lossy.map(|(name, _)| format!("{name}={}", value(name))).collect();
         let count = |name| value(name).parse::<u64>().ok();
         let clients = count("rpl_semi_sync_source_clients").max(count("rpl_semi_sync_master_clients"));
         self.replicas = count("slaves_connected").max(clients.filter(|clients| *clients > 0));
@@ -142,7 +150,21 @@ impl Probe {
             config.failover != Failover::None && self.has_binary_log && self.identity.cluster.is_empty();
         let of_hold = if may_lose_ttls { ttls.risk(config.hold, ttl) } else { None };
         let of_replication = if config.failover == Failover::Auto { self.replication_risk() } else { None };
-        of_replication.into_iter().chain(of_hold).collect()
+        let of_loss = if config.accepts_loss { None } else { self.risk_of_loss() };
+        of_replication.into_iter().chain(of_hold).chain(of_loss).collect()
+    }
+
+    /// The other nodes of a cluster have each commit.
+    fn risk_of_loss(&self) -> Option<Risk> {
+        if self.lossy_settings.is_empty() || !self.identity.cluster.is_empty() {
+            return None;
+        }
+        let message = format!(
+            "a crash of the server would lose items, the records of jobs and shared values, because it has {}; \
+             set that to 1, or accept the loss with durability=none in the url",
+            self.lossy_settings.join(" and ")
+        );
+        Some(Risk::new(RiskKind::Volatile, message))
     }
 
     pub(crate) fn replication_risk(&self) -> Option<Risk> {

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use ha_core::Error;
 use ha_core::backend::UrlOptions;
-use mysql_async::SslOpts;
+use ha_core::tls::{TlsClient, TlsFiles, Verification};
+use sha2::{Digest, Sha256};
 
 pub(crate) const OPTIONS: &[&str] = &[
     "ssl-mode",
@@ -12,6 +13,7 @@ pub(crate) const OPTIONS: &[&str] = &[
     "ssl_cert",
     "ssl_check_hostname",
     "ssl_disabled",
+    "ssl_fingerprint",
     "ssl_key",
     "ssl_mode",
     "ssl_name",
@@ -38,9 +40,12 @@ const MODES: &[(&str, Mode)] = &[
 ];
 
 #[derive(Clone, Debug)]
-#[cfg_attr(not(feature = "tls-own-provider"), expect(dead_code, reason = "a url with files is refused then"))]
 pub(crate) struct Tls {
     mode: Mode,
+    /// Whether the URL says what it wants.
+    is_chosen: bool,
+    /// The SHA-256 digests of the certificates that a server may have, in hexadecimal; empty for any.
+    pins: Vec<String>,
     authority: Option<PathBuf>,
     /// The name in the server's certificate, if it is not that of the host.
     name: Option<String>,
@@ -56,6 +61,7 @@ impl Tls {
             (None, None) => None,
             _ => return Err(options.refuse("ssl_cert", "give both ssl_cert and ssl_key, or neither")),
         };
+        let pins = pins(options)?;
         // The other options set a minimum. A mode below it would ignore what they ask for.
         let least = if flag(options, "ssl_verify_identity")? == Some(true)
             || flag(options, "ssl_check_hostname")? == Some(true)
@@ -66,12 +72,13 @@ impl Tls {
             || flag(options, "ssl_verify_cert")? == Some(true)
         {
             Mode::VerifyCa
-        } else if identity.is_some() {
+        } else if identity.is_some() || !pins.is_empty() {
             Mode::Required
         } else {
             Mode::Disabled
         };
-        let mode = match chosen_mode(options)? {
+        let chosen = chosen_mode(options)?;
+        let mode = match chosen {
             Some(mode) => mode,
             None if least == Mode::VerifyCa && !skips_name(options)? => Mode::VerifyIdentity,
             None => least.max(Mode::Preferred),
@@ -82,12 +89,13 @@ impl Tls {
                 options.refuse("ssl_mode", format_args!("the other ssl options need at least {word}"))
             );
         }
-        if mode > Mode::Preferred && !cfg!(feature = "tls-own-provider") {
+        if mode > Mode::Preferred && !ha_core::tls::IS_AVAILABLE {
             return Err(
                 options.refuse("ssl_mode", "this build has no TLS; turn on the feature `tls` or `tls-ring`")
             );
         }
-        Ok(Self { mode, authority, name: options.text("ssl_name").map(str::to_owned), identity })
+        let name = options.text("ssl_name").map(str::to_owned);
+        Ok(Self { mode, is_chosen: chosen.is_some(), pins, authority, name, identity })
     }
 
     /// Whether a server without TLS is used in plain text.
@@ -96,53 +104,56 @@ impl Tls {
     }
 
     pub(crate) fn verifies_identity(&self) -> bool {
-        self.mode == Mode::VerifyIdentity
+        self.mode == Mode::VerifyIdentity || !self.pins.is_empty()
     }
 
-    /// The options of a new connection, or `None` for plain text. It reads the files each time, so
-    /// renewed certificates need no restart. The error says which file is unusable.
-    #[cfg(feature = "tls-own-provider")]
-    pub(crate) fn for_connection(&self) -> Result<Option<SslOpts>, String> {
-        if self.mode == Mode::Disabled {
-            return Ok(None);
-        }
-        ha_core::tls::ensure_default_provider("configure TLS").map_err(|error| error.reason().to_owned())?;
-        let mut roots = Vec::new();
-        if let Some(authority) = &self.authority {
-            roots.push(read("ssl_ca", authority)?.into());
-        }
-        let mut identity = None;
-        if let Some((chain, key)) = &self.identity {
-            let chain = read("ssl_cert", chain)?;
-            identity = Some(mysql_async::ClientIdentity::new(chain.into(), read("ssl_key", key)?.into()));
-        }
-        let options = SslOpts::default()
-            .with_root_certs(roots)
-            .with_disable_built_in_roots(self.authority.is_some())
-            .with_client_identity(identity)
-            .with_danger_tls_hostname_override(self.name.clone())
-            .with_danger_accept_invalid_certs(self.mode < Mode::VerifyCa)
-            .with_danger_skip_domain_validation(self.mode < Mode::VerifyIdentity);
-        Ok(Some(options))
+    /// Whether a server may learn the password: it is verified, or the user has chosen a mode that does not do so.
+    pub(crate) fn is_trusted(&self) -> bool {
+        self.is_chosen || self.mode >= Mode::VerifyCa || !self.pins.is_empty()
     }
 
-    #[cfg(not(feature = "tls-own-provider"))]
-    pub(crate) fn for_connection(&self) -> Result<Option<SslOpts>, String> {
-        Ok(None)
+    /// Fails if the URL pins other certificates than the one with this `fingerprint`.
+    pub(crate) fn check_pin(&self, fingerprint: &str) -> Result<(), String> {
+        if self.pins.is_empty() || self.pins.iter().any(|pin| pin == fingerprint) {
+            return Ok(());
+        }
+        Err(format!(
+            "its certificate has the fingerprint {fingerprint}, which ssl_fingerprint does not list; add it if that \
+             is the new certificate of your server"
+        ))
+    }
+
+    /// The client of a new connection, or `None` for plain text. It reads the files each time, so renewed
+    /// certificates need no restart.
+    pub(crate) fn for_connection(&self) -> Result<Option<TlsClient>, Error> {
+        let verification = match self.mode {
+            Mode::Disabled => return Ok(None),
+            Mode::Preferred if !ha_core::tls::IS_AVAILABLE => return Ok(None),
+            Mode::Preferred | Mode::Required => Verification::Nothing,
+            Mode::VerifyCa if self.authority.is_some() && self.name.is_none() => Verification::Authority,
+            // A public authority signs for the owner of any name.
+            Mode::VerifyCa | Mode::VerifyIdentity => Verification::Full,
+        };
+        let (certificate, key) = self.identity.clone().unzip();
+        let files = TlsFiles::new(self.authority.clone(), certificate, key);
+        Ok(Some(files.load_with("configure TLS for mysql", verification)?.domain(self.name.clone())))
     }
 }
 
-/// Reads the file of an `option`. The library would report its faults as those of the server.
-#[cfg(feature = "tls-own-provider")]
-fn read(option: &str, path: &std::path::Path) -> Result<Vec<u8>, String> {
-    /// The first byte of anything in DER.
-    const SEQUENCE: u8 = 0x30;
-    let file = format!("{option}={}", path.display());
-    let bytes = ha_core::setting::read_file(path).map_err(|error| format!("cannot read {file}: {error}"))?;
-    if bytes.first() != Some(&SEQUENCE) && !String::from_utf8_lossy(&bytes).contains("-----BEGIN ") {
-        return Err(format!("{file} is not in the format PEM"));
-    }
-    Ok(bytes)
+/// The fingerprint of a certificate in DER, as `ssl_fingerprint` has it.
+pub(crate) fn fingerprint(certificate: &[u8]) -> String {
+    hex::encode(Sha256::digest(certificate))
+}
+
+/// Reads `ssl_fingerprint`, also in the form that OpenSSL prints.
+fn pins(options: UrlOptions<'_>) -> Result<Vec<String>, Error> {
+    let pin = |text: &str| {
+        let digest = hex::decode(text.trim().replace(':', "")).ok().filter(|digest| digest.len() == 32);
+        let reason =
+            "it is the SHA-256 digest of a certificate in hexadecimal, or several with commas between them";
+        digest.map(hex::encode).ok_or_else(|| options.refuse("ssl_fingerprint", reason))
+    };
+    options.text("ssl_fingerprint").into_iter().flat_map(|text| text.split(',')).map(pin).collect()
 }
 
 fn chosen_mode(options: UrlOptions<'_>) -> Result<Option<Mode>, Error> {

@@ -53,6 +53,7 @@ impl PostgresBackend {
         // A promoted standby may lack commits, and the old primary may keep answering.
         let is_lossless = matches!(config.failover, Failover::Sync | Failover::None);
         capabilities.linearizable_reads = is_lossless;
+        capabilities.may_be_volatile = !config.accepts_loss;
         capabilities.survives_failover = is_lossless;
         capabilities.exclusive_in_failover = config.failover != Failover::Async;
         Self {

@@ -27,10 +27,11 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::config::{Endpoint, PostgresConfig, SslMode};
 use crate::error::{malformed, translate, translate_login};
+use crate::methods::Guarded;
 use crate::parameters::Password;
 use crate::passfile;
 use crate::primary::{Candidate, Identity, Primaries};
-use crate::tls::{Handshake, NoProvider, Reloading};
+use crate::tls::{Handshake, NoProvider, Progress, Reloading};
 use crate::wire::Argument;
 
 const VERSION_MIN: i32 = 150_000;
@@ -358,11 +359,12 @@ impl Dialer {
         Ok(Candidate { address, identity, needs_majority })
     }
 
-    /// Tries with and without TLS, in the order that libpq has for the `sslmode`.
+    /// Tries with and without TLS, in the order that libpq has for the `sslmode`. Unlike there, a failed
+    /// handshake is not followed by plain text.
     async fn log_in(&self, target: Target<'_>) -> Result<Connection, Error> {
-        let has_begun = Arc::new(AtomicBool::new(false));
-        let attempt = |offer| self.attempt(target, offer, Arc::clone(&has_begun));
-        let had_tls = || has_begun.load(Ordering::Relaxed);
+        let progress = Arc::new(Progress::default());
+        let attempt = |offer| self.attempt(target, offer, Arc::clone(&progress));
+        let had_tls = || progress.has_begun.load(Ordering::Relaxed);
         match self.config().tls.mode {
             SslMode::Disable => attempt(Offer::Disable).await,
             SslMode::Allow => match attempt(Offer::Disable).await {
@@ -372,7 +374,9 @@ impl Dialer {
                 plain => plain,
             },
             SslMode::Prefer => match attempt(Offer::Prefer).await {
-                Err(encrypted) if had_tls() => attempt(Offer::Disable).await.or(Err(encrypted)),
+                Err(encrypted) if progress.has_succeeded.load(Ordering::Relaxed) => {
+                    attempt(Offer::Disable).await.or(Err(encrypted))
+                }
                 first => first,
             },
             SslMode::NoVerify | SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => {
@@ -385,25 +389,31 @@ impl Dialer {
         &self,
         target: Target<'_>,
         offer: Offer,
-        has_begun: Arc<AtomicBool>,
+        progress: Arc<Progress>,
     ) -> Result<Connection, Error> {
         let Target { operation, endpoint, password, .. } = target;
         let unreachable = |error| unreachable(operation, endpoint, error);
         let mut startup = self.startup(target);
+        let methods = self.config().methods(endpoint);
         let made = match (endpoint, target.address) {
             (Endpoint::Tcp { host, .. }, Some(address)) => {
                 let stream = TcpStream::connect(address).await.map_err(unreachable)?;
                 stream.set_nodelay(true).map_err(unreachable)?;
                 let ends = stream.local_addr().ok().zip(stream.peer_addr().ok());
                 let made = if let Some(client) = &self.tls {
-                    let handshake = Handshake { client: Arc::clone(client), host: host.clone(), has_begun };
+                    let handshake = Handshake { client: Arc::clone(client), host: host.clone(), progress };
+                    let stream = Guarded::new(stream, methods, offer != Offer::Disable);
                     let made = startup.ssl_mode(offer).connect_raw(stream, handshake);
                     made.await.map(|made| self.drive(endpoint, made))
                 } else if offer == Offer::Prefer && !address.ip().is_loopback() {
-                    let made = startup.ssl_mode(offer).connect_raw(stream, NoProvider);
+                    let made =
+                        startup.ssl_mode(offer).connect_raw(Guarded::new(stream, methods, true), NoProvider);
                     made.await.map(|made| self.drive(endpoint, made))
                 } else {
-                    startup.connect_raw(stream, NoTls).await.map(|made| self.drive(endpoint, made))
+                    startup
+                        .connect_raw(Guarded::new(stream, methods, false), NoTls)
+                        .await
+                        .map(|made| self.drive(endpoint, made))
                 };
                 made.map(|connection| Connection { ends, ..connection })
             }
@@ -412,7 +422,10 @@ impl Dialer {
             _ => {
                 let stream =
                     tokio::net::UnixStream::connect(endpoint.to_string()).await.map_err(unreachable)?;
-                startup.connect_raw(stream, NoTls).await.map(|made| self.drive(endpoint, made))
+                startup
+                    .connect_raw(Guarded::new(stream, methods, false), NoTls)
+                    .await
+                    .map(|made| self.drive(endpoint, made))
             }
             #[cfg(not(unix))]
             _ => {

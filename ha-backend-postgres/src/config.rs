@@ -12,6 +12,7 @@ use ha_core::backend::UrlOptions;
 use ha_core::{Error, ErrorKind, PasswordSource, Scheme, StoreUrl};
 use tokio_postgres::config::ChannelBinding;
 
+use crate::methods::Methods;
 use crate::parameters::{Environment, Parameters, Password};
 pub(crate) use tls::{SslMode, Tls};
 
@@ -34,6 +35,7 @@ pub struct PostgresConfig {
     pub(crate) tls: Tls,
     pub(crate) schema: String,
     pub(crate) failover: Failover,
+    pub(crate) accepts_loss: bool,
     pub(crate) hold: Duration,
     pub(crate) timeout: Duration,
     pub(crate) connect_timeout: Duration,
@@ -74,6 +76,8 @@ pub(crate) struct Login {
     pub(crate) application: Option<String>,
     pub(crate) options: Option<String>,
     pub(crate) channel_binding: ChannelBinding,
+    /// Those of `require_auth`.
+    pub(crate) methods: Option<Methods>,
 }
 
 /// What can take the place of the server.
@@ -144,6 +148,7 @@ impl PostgresConfig {
             endpoints,
             schema: schema(options)?,
             failover: options.choice("failover", &failovers)?.unwrap_or(Failover::Auto),
+            accepts_loss: options.accepts_loss()?,
             hold,
             timeout,
             connect_timeout: connect_timeout(&libpq)?.unwrap_or(timeout),
@@ -153,6 +158,12 @@ impl PostgresConfig {
             ignored: libpq.ignored,
             variables: libpq.variables,
         })
+    }
+
+    /// The login methods that the server at `endpoint` may ask for. An `sslmode` says how far the user trusts it.
+    pub(crate) fn methods(&self, endpoint: &Endpoint) -> Methods {
+        let default = if self.tls.is_chosen || !endpoint.is_tcp() { Methods::Any } else { Methods::Safe };
+        self.login.methods.clone().unwrap_or(default)
     }
 }
 
@@ -235,7 +246,10 @@ fn login(url: &StoreUrl, libpq: &Parameters<'_>, environment: &Environment<'_>) 
     use ChannelBinding::{Disable, Prefer, Require};
     let bindings = [("disable", Disable), ("prefer", Prefer), ("require", Require)];
     let text = |key: &str| libpq.text(key).map(str::to_owned);
+    let expected = "it is a list of password, md5, scram-sha-256 and none, or of those with a `!` in front";
+    let methods = |text| Methods::parse(text).ok_or_else(|| libpq.refuse("require_auth", expected));
     Ok(Login {
+        methods: libpq.text("require_auth").map(methods).transpose()?,
         user: text("user").or_else(environment.user),
         source: url.password_source(),
         password: libpq.password.clone(),

@@ -125,6 +125,9 @@ fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
 
 /// The client tells its errors apart only by their texts.
 fn of_client(text: &str) -> (ErrorKind, String) {
+    if let Some(at) = text.find("the server asks for a login by") {
+        return (ErrorKind::Denied, text[at..].to_owned());
+    }
     let advice = [
         ("password missing", "the server asks for one; add it to the url, or to PGPASSWORD or ~/.pgpass"),
         ("this build has none", "turn on the feature `tls`, or accept plain text with sslmode=disable"),

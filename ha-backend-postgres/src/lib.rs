@@ -71,6 +71,7 @@ mod fuzz_test;
 mod keys;
 #[cfg(test)]
 mod majority_test;
+mod methods;
 mod moving;
 mod page;
 mod parameters;

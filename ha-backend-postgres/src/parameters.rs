@@ -14,7 +14,7 @@ use ha_core::{Error, ErrorKind, StoreUrl};
 use crate::service_file::ServiceFiles;
 
 /// The options of the toolkit. Only the URL sets them.
-const OWN: &[&str] = &["schema", "failover", "hold", "timeout", "migrate", "listen", "prepare"];
+const OWN: &[&str] = &["schema", "failover", "durability", "hold", "timeout", "migrate", "listen", "prepare"];
 
 /// The parameters that are used, each with its variable.
 #[rustfmt::skip]
@@ -28,7 +28,7 @@ const USED: &[(&str, &str)] = &[
     ("ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION"), ("channel_binding", "PGCHANNELBINDING"),
     ("ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION"), ("gssencmode", "PGGSSENCMODE"),
     ("sslcrl", "PGSSLCRL"), ("sslcrldir", "PGSSLCRLDIR"), ("sslsni", "PGSSLSNI"),
-    ("sslnegotiation", "PGSSLNEGOTIATION"),
+    ("sslnegotiation", "PGSSLNEGOTIATION"), ("require_auth", "PGREQUIREAUTH"),
     // JDBC, Prisma, Rails and Npgsql.
     ("ssl", ""), ("login_timeout", ""), ("target_server_type", ""), ("sslaccept", ""), ("pgbouncer", ""),
     ("prepared_statements", ""), ("trust_server_certificate", ""), ("check_certificate_revocation", ""),
@@ -39,7 +39,7 @@ const USED: &[(&str, &str)] = &[
 #[rustfmt::skip]
 const REFUSED: &[(&str, &str)] = &[
     ("requirepeer", "PGREQUIREPEER"), ("assume_role", ""),
-    ("require_auth", "PGREQUIREAUTH"), ("sslpassword", ""), ("sslpasswordcallback", ""), ("sslidentity", ""),
+    ("sslpassword", ""), ("sslpasswordcallback", ""), ("sslidentity", ""),
     ("sslfactory", ""), ("sslfactoryarg", ""), ("sslhostnameverifier", ""), ("socket_factory", ""),
     ("authentication_plugin_class_name", ""), ("oauth_issuer", ""), ("oauth_client_id", ""),
     ("oauth_client_secret", ""), ("oauth_scope", ""), ("scram_client_key", ""), ("scram_server_key", ""),

@@ -45,6 +45,7 @@ pub(crate) struct Survey {
     pub(crate) standing: Standing,
     members: String,
     ttls: LiveTtls,
+    flushes: bool,
 }
 
 impl Survey {
@@ -99,7 +100,7 @@ impl Survey {
                  operator runs `hactl confirm-primary`, unless the url has failover=async"
             );
         }
-        Ok(Self { standing, members, ttls: LiveTtls::new(shortest, longest) })
+        Ok(Self { standing, members, ttls: LiveTtls::new(shortest, longest), flushes: fields.read("fsync")? })
     }
 
     /// Fails if the server of `connection` serves no session.
@@ -125,7 +126,15 @@ impl Survey {
             _ => true,
         };
         let of_hold = if may_lose_ttls { self.ttls.risk(config.hold, ttl) } else { None };
-        self.replication_risk().into_iter().chain(of_hold).collect()
+        self.replication_risk().into_iter().chain(of_hold).chain(self.risk_of_loss(config)).collect()
+    }
+
+    fn risk_of_loss(&self, config: &PostgresConfig) -> Option<Risk> {
+        let has_copies = matches!(self.standing, Standing::Synchronous | Standing::Majority)
+            || config.failover == Failover::Sync;
+        let message = "a crash of the server would lose items, the records of jobs and shared values, because it has \
+                       fsync=off; turn that on, or accept the loss with durability=none in the url";
+        (!self.flushes && !has_copies && !config.accepts_loss).then(|| Risk::new(RiskKind::Volatile, message))
     }
 
     fn replication_risk(&self) -> Option<Risk> {

@@ -2,21 +2,19 @@
 
 use std::future::{Ready, ready};
 use std::io;
-use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::task::{Context, Poll};
 
 use ha_core::backend::lock;
 use ha_core::runtime::BoxFuture;
 use ha_core::tls::{TlsClient, TlsStream};
 use ha_core::{Error, log};
 use sha2::{Digest, Sha256, Sha384, Sha512};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_postgres::tls::{ChannelBinding, TlsConnect};
 
 use crate::config::Tls;
+use crate::methods::Guarded;
 
 /// The TLS client of a session. As in libpq, each handshake reads the files again, so it sees renewed
 /// certificates and revocation lists.
@@ -26,17 +24,24 @@ pub(crate) struct Reloading {
     latest: Mutex<TlsClient>,
 }
 
-/// One handshake with `host`. It sets `has_begun` once the server has agreed to TLS.
+/// One handshake with `host`.
 pub(crate) struct Handshake {
     pub(crate) client: Arc<Reloading>,
     pub(crate) host: String,
-    pub(crate) has_begun: Arc<AtomicBool>,
+    pub(crate) progress: Arc<Progress>,
+}
+
+/// How far the handshake of an attempt has come.
+#[derive(Debug, Default)]
+pub(crate) struct Progress {
+    /// The server has agreed to TLS.
+    pub(crate) has_begun: AtomicBool,
+    /// Its certificate was accepted.
+    pub(crate) has_succeeded: AtomicBool,
 }
 
 /// The handshake of a build without TLS. It fails, so a server that offers TLS gets no plain text.
 pub(crate) struct NoProvider;
-
-pub(crate) struct Encrypted(TlsStream);
 
 impl Reloading {
     pub(crate) fn new(settings: &Tls) -> Result<Self, Error> {
@@ -53,54 +58,34 @@ impl Reloading {
     }
 }
 
-impl TlsConnect<TcpStream> for Handshake {
-    type Stream = Encrypted;
+impl TlsConnect<Guarded<TcpStream>> for Handshake {
+    type Stream = Guarded<TlsStream>;
     type Error = io::Error;
-    type Future = BoxFuture<'static, io::Result<Encrypted>>;
+    type Future = BoxFuture<'static, io::Result<Self::Stream>>;
 
-    fn connect(self, stream: TcpStream) -> Self::Future {
-        self.has_begun.store(true, Ordering::Relaxed);
-        Box::pin(async move { self.client.current().connect(&self.host, stream).await.map(Encrypted) })
+    fn connect(self, plain: Guarded<TcpStream>) -> Self::Future {
+        self.progress.has_begun.store(true, Ordering::Relaxed);
+        Box::pin(async move {
+            let stream = self.client.current().connect(&self.host, plain.stream).await?;
+            self.progress.has_succeeded.store(true, Ordering::Relaxed);
+            Ok(Guarded::new(stream, plain.methods, false))
+        })
     }
 }
 
-impl TlsConnect<TcpStream> for NoProvider {
-    type Stream = Encrypted;
+impl TlsConnect<Guarded<TcpStream>> for NoProvider {
+    type Stream = Guarded<TlsStream>;
     type Error = io::Error;
-    type Future = Ready<io::Result<Encrypted>>;
+    type Future = Ready<io::Result<Self::Stream>>;
 
-    fn connect(self, _: TcpStream) -> Self::Future {
+    fn connect(self, _: Guarded<TcpStream>) -> Self::Future {
         ready(Err(io::Error::other("the server offers TLS, but this build has none")))
     }
 }
 
-impl tokio_postgres::tls::TlsStream for Encrypted {
+impl tokio_postgres::tls::TlsStream for Guarded<TlsStream> {
     fn channel_binding(&self) -> ChannelBinding {
-        end_point(&self.0).map_or_else(ChannelBinding::none, ChannelBinding::tls_server_end_point)
-    }
-}
-
-impl AsyncRead for Encrypted {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_read(cx, buffer)
-    }
-}
-
-impl AsyncWrite for Encrypted {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(cx, bytes)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(cx)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(cx)
+        end_point(&self.stream).map_or_else(ChannelBinding::none, ChannelBinding::tls_server_end_point)
     }
 }
 

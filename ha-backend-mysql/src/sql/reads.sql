@@ -137,7 +137,8 @@ begin
     select is_own, since, (select coalesce(max(promotions), 0) from hatk_store), own_server;
     select origin, server, cluster, claimed = since, is_accepted from hatk_primary;
     show global variables where variable_name in ('server_uuid', 'server_id', 'log_bin', 'wsrep_on',
-        'group_replication_group_name', 'group_replication_single_primary_mode');
+        'group_replication_group_name', 'group_replication_single_primary_mode',
+        'innodb_flush_log_at_trx_commit', 'sync_binlog');
     show global status where variable_name in ('slaves_connected', 'rpl_semi_sync_source_clients',
         'rpl_semi_sync_master_clients', 'wsrep_cluster_state_uuid');
 end;

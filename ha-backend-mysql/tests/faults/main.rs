@@ -2,6 +2,7 @@
 //! its own: MariaDB, or MySQL with `HA_TEST_MYSQL=mysql`.
 #![expect(clippy::unwrap_used, reason = "a trial fails by panicking")]
 
+mod logins;
 mod opening;
 mod released;
 mod rollbacks;
@@ -29,7 +30,15 @@ fn main() -> ExitCode {
     }
     let mut trials = trials(
         &[],
-        &[rollbacks::TESTS, setups::TESTS, running::TESTS, splitting::TESTS, opening::TESTS, released::TESTS],
+        &[
+            rollbacks::TESTS,
+            setups::TESTS,
+            running::TESTS,
+            splitting::TESTS,
+            opening::TESTS,
+            logins::TESTS,
+            released::TESTS,
+        ],
     );
     trials.push(soak::trial());
     run_trials_always_with(ALWAYS, THREADS, trials)

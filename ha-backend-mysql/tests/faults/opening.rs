@@ -10,7 +10,7 @@ use ha_conformance::servers::{Authority, Test, need};
 use ha_core::ErrorKind;
 use ha_core::runtime::TokioRuntime;
 
-use crate::site::{TTL, names, open, start, take, write};
+use crate::site::{TTL, names, node, open, start, take, write};
 use crate::support::config;
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("opening":
@@ -19,7 +19,8 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("opening":
     a_wrong_setting_is_named_with_its_remedy,
     a_password_can_rotate,
     tls_proves_as_much_as_the_url_asks_for,
-    the_examination_names_settings_that_lose_commits,
+    the_examination_installs_nothing,
+    a_server_that_loses_commits_in_a_crash_takes_no_items,
 );
 
 async fn assert_refused(url: &str, kind: ErrorKind, words: &str) {
@@ -82,7 +83,7 @@ fn a_wrong_setting_is_named_with_its_remedy() {
 fn a_password_can_rotate() {
     let server = start(&[]);
     server.sql("alter user app@'%' identified by 'first-secret'");
-    let account = Account::new(&server.url(), "first-secret", |url| {
+    let account = Account::new(&format!("{}?ssl_mode=preferred", server.url()), "first-secret", |url| {
         Arc::new(MysqlBackend::new(MysqlConfig::from_url(url).unwrap()))
     });
     let rotate = |password: &str| {
@@ -109,22 +110,30 @@ fn tls_proves_as_much_as_the_url_asks_for() {
         }
         assert_refused(&url(&own), ErrorKind::Denied, "not valid for name").await;
         assert_refused(&url(&format!("{other}&ssl_mode=verify_ca")), ErrorKind::Denied, "certificate").await;
-        assert_refused(&url("ssl_ca=/absent.pem"), ErrorKind::Denied, "cannot read ssl_ca=/absent.pem").await;
-        assert_refused(&url("ssl_ca=/dev/null"), ErrorKind::Denied, "PEM").await;
+        assert_refused(&url("ssl_ca=/absent.pem"), ErrorKind::Denied, "/absent.pem").await;
+        assert_refused(&url("ssl_ca=/dev/null"), ErrorKind::Denied, "no certificate in it").await;
         assert_eq!(open(&url("ssl_disabled=true")).await.unwrap_err().kind(), ErrorKind::Denied);
     });
 }
 
-fn the_examination_names_settings_that_lose_commits() {
-    let server = start(&["log_bin=binlog", "sync_binlog=1"]);
+fn the_examination_installs_nothing() {
+    let server = start(&[]);
     run(async {
         let backend = MysqlBackend::new(config(&server.url()));
-        let examine = async || backend.examine(Arc::new(TokioRuntime::current().unwrap())).await.unwrap();
-        let found = examine().await;
+        let found = backend.examine(Arc::new(TokioRuntime::current().unwrap())).await.unwrap();
         assert!(found.warnings.is_empty() && !found.is_galera && !found.is_verified, "{found:?}");
-        server.sql("set global innodb_flush_log_at_trx_commit = 2, sync_binlog = 0");
-        let warnings = examine().await.warnings.join("\n");
-        assert!(warnings.contains("trx_commit=2") && warnings.contains("sync_binlog=0"), "{warnings}");
-        assert_eq!(server.sql("show tables in app"), "", "the examination must install nothing");
+        assert_eq!(server.sql("show tables in app"), "");
+    });
+}
+
+fn a_server_that_loses_commits_in_a_crash_takes_no_items() {
+    let server = start(&["log_bin=binlog", "sync_binlog=0", "innodb_flush_log_at_trx_commit=2"]);
+    run(async {
+        let plain = node(&server.url(), "plain", TTL).await;
+        let items = plain.work_set::<u8>("items").unwrap();
+        let error = items.add("a", &1).await.unwrap_err();
+        assert!(error.reason().contains("trx_commit=2 and sync_binlog=0"), "{error}");
+        server.sql("set global innodb_flush_log_at_trx_commit = 1, sync_binlog = 1");
+        assert!(items.add("a", &1).await.unwrap().is_new());
     });
 }

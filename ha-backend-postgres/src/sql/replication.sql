@@ -312,7 +312,8 @@ begin
 end $$;
 
 -- Reviews the record if `reviews` is set. Answers with the standing, the members, the shortest and the
--- longest ttl of the live sessions, and whether this is the first use of a service that may hide standbys.
+-- longest ttl of the live sessions, whether this is the first use of a service that may hide standbys, and
+-- whether the server flushes.
 create or replace procedure ha.survey(of_space bytea, reviews bool, hold_micros bigint, address text,
     demoted text[], demoted_slots text[], stopped text[], out answer record) language plpgsql as $$
 declare is_first_use bool := reviews and not exists (select from ha.replication where id);
@@ -324,7 +325,8 @@ begin
         coalesce((select array_to_string(members, ', ') from ha.replication where id), ''),
         coalesce(ha.micros(min(ttl)), 0), coalesce(ha.micros(max(ttl)), 0),
         case when is_first_use then exists (select from pg_roles where rolname in
-            ('rds_superuser', 'cloudsqlsuperuser', 'alloydbsuperuser', 'azure_pg_admin')) else false end
+            ('rds_superuser', 'cloudsqlsuperuser', 'alloydbsuperuser', 'azure_pg_admin')) else false end,
+        current_setting('fsync')::bool
     into answer from ha.session where space = of_space and deadline > clock_timestamp();
 end $$;
 

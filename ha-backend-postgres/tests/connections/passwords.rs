@@ -23,6 +23,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("passwords", run:
     a_session_outlives_a_supplier_that_fails,
     a_session_outlives_logins_that_hang,
     a_password_that_never_worked_is_denied_with_its_origin,
+    only_a_trusted_server_may_ask_for_the_password_or_its_hash,
 );
 
 /// A server on which `app` has the password `first`.
@@ -172,5 +173,28 @@ async fn a_password_that_never_worked_is_denied_with_its_origin() {
         let text = format!("{error} {error:?}");
         assert_eq!(error.kind(), ErrorKind::Denied, "{text}");
         assert!(text.contains(origin) && !text.contains("trustno1"), "{text}");
+    }
+}
+
+async fn only_a_trusted_server_may_ask_for_the_password_or_its_hash() {
+    for method in ["password", "md5"] {
+        let server = start(&[]);
+        sql(&server, "set password_encryption = 'md5'; alter role app password 'trustno1'");
+        server.stop();
+        let rules = format!(
+            "local all app {method}\nhost all postgres 127.0.0.0/8 trust\nhost all app 127.0.0.0/8 {method}\n"
+        );
+        server.write("pg_hba.conf", rules.as_bytes());
+        server.launch();
+        let url = format!("postgres://app:trustno1@{}/app", server.address());
+        let error = open(&url, TTL).await.unwrap_err();
+        assert!(
+            error.kind() == ErrorKind::Denied && error.reason().contains(&format!("require_auth={method}")),
+            "{error}"
+        );
+        let socket = format!("postgres://app:trustno1@/app?host={}", server.folder().path().display());
+        for trusting in [format!("{url}?require_auth={method}"), format!("{url}?sslmode=disable"), socket] {
+            open(&trusting, TTL).await.unwrap();
+        }
     }
 }

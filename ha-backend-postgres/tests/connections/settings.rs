@@ -117,7 +117,7 @@ fn certificates() -> Vec<Row> {
     vec![
         row(VERIFIED, APP).file(".postgresql/root.crt", "<root.crt"),
         row(VERIFIED, Neither("check sslrootcert")).file(".postgresql/root.crt", "<stranger.crt"),
-        row("host={ip} user=app", Both("app app plain")).file(".postgresql/root.crt", "<stranger.crt"),
+        row("host={ip} user=app", OnlyPsql("check sslrootcert")).file(".postgresql/root.crt", "<stranger.crt"),
         row("host={ip} user=app sslnegotiation=direct", Neither("check sslrootcert")).file(".postgresql/root.crt", "<stranger.crt"),
         row("host={socket} user=app sslmode=verify-full sslcrl={home}/none", Both("app app socket")),
         row("host={ip} user=app sslmode=require", OnlyPsql("PGSSLROOTCERT")).with("PGSSLROOTCERT", "{home}/none"),
@@ -245,7 +245,7 @@ fn security() -> Vec<Row> {
         (15, app, "channel_binding", "PGCHANNELBINDING", "require", Neither("scram-sha-256")),
         (15, socket, "gssencmode", "PGGSSENCMODE", "require", Neither(named)),
         (15, socket, "requirepeer", "PGREQUIREPEER", "stranger", Neither(named)),
-        (16, app, "require_auth", "PGREQUIREAUTH", "none", OnlyPsql(named)),
+        (16, app, "require_auth", "PGREQUIREAUTH", "scram-sha-256", Neither("require_auth does not allow")),
         (18, app, "oauth_issuer", "", "issuer", OnlyPsql(named)),
     ];
     let mut rows = Vec::new();

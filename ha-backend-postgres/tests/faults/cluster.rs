@@ -7,13 +7,12 @@ use crate::server::{client, sql};
 use crate::site::{start, until};
 
 /// With these, a silent link is given up within the time of a test, and replay cancels no query.
-const SETTINGS: [&str; 6] = [
+const SETTINGS: [&str; 5] = [
     "max_standby_archive_delay = -1",
     "max_standby_streaming_delay = -1",
     "wal_sender_timeout = 4s",
     "wal_receiver_timeout = 4s",
     "wal_retrieve_retry_interval = 200ms",
-    "fsync = off",
 ];
 
 /// A server, and the link over which it follows a primary.

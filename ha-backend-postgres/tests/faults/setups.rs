@@ -18,6 +18,7 @@ use crate::server::{config, connect, sql};
 use crate::site::{TESTBED, TTL, node, open, soon, start, take, until};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("setups", run:
+    a_server_that_does_not_flush_takes_no_items,
     one_server_needs_nothing_and_its_copy_on_a_new_one_needs_the_command,
     an_asynchronous_standby_is_refused_at_first_use_but_can_be_read,
     a_standby_that_came_later_waits_for_the_command_after_its_promotion,
@@ -261,4 +262,14 @@ async fn a_step_of_the_clock_gives_no_second_holder() {
     let way = Proxy::start(server.address());
     let step = |ahead: Duration| drop(sql(&server, &format!("select setval('step', {})", ahead.as_secs())));
     TESTBED.step_the_clock(&server, &crate::site::through(way.address()), &way, step).await;
+}
+
+async fn a_server_that_does_not_flush_takes_no_items() {
+    let server = crate::site::start(&["fsync = off"]);
+    let add = async |url: &str, name| {
+        node(url, name, TTL).await.work_set::<u8>("items").unwrap().add("a", &1).await
+    };
+    let error = add(&server.url(), "plain").await.unwrap_err();
+    assert!(error.kind() == ErrorKind::Unsupported && error.reason().contains("fsync=off"), "{error}");
+    add(&format!("{}?durability=none", server.url()), "bold").await.unwrap();
 }
