@@ -315,10 +315,11 @@ impl SessionProtocol for SessionInner {
     }
 
     async fn risks(self: &Arc<Self>) -> Result<Vec<Risk>, Error> {
-        if self.accepts_any_release {
-            return Ok(Vec::new());
+        let mut risks = Vec::from_iter(self.retry_read("examine the store", || self.read_exposure()).await?);
+        if !self.accepts_any_release {
+            risks.extend(ensemble::risk(&self.settings, self.settings.silence).await);
         }
-        Ok(Vec::from_iter(ensemble::risk(&self.settings, self.settings.silence).await))
+        Ok(risks)
     }
 
     async fn clock(self: &Arc<Self>) -> Result<ClockReading, Error> {

@@ -64,6 +64,7 @@ mod condition;
 mod config;
 mod ensemble;
 mod error;
+mod exposure;
 mod keys;
 mod moving;
 #[doc(hidden)]

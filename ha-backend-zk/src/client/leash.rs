@@ -285,6 +285,9 @@ async fn call(
         }
         Request::Ephemerals => Reply::Paths(client.list_ephemerals("/").await?),
         Request::Sync(path) => client.sync(&path).await.map(|()| Reply::Done)?,
+        Request::Permissions(path) => {
+            Reply::Schemes(client.get_acl(&path).await?.0.iter().map(|it| it.scheme().to_owned()).collect())
+        }
         Request::Permit { .. } => {
             Failure::new(FailureKind::Incompatible, "only the default transport changes permissions").into()
         }

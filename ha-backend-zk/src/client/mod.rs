@@ -154,6 +154,14 @@ impl Connection {
         }
     }
 
+    /// Whether a client without a login may read or change a node. One that does not exist is not open.
+    pub(crate) async fn is_open(&self, path: &str) -> Result<bool, Failure> {
+        match self.call_if_present(Request::Permissions(path.to_owned())).await? {
+            Some(Reply::Schemes(schemes)) => Ok(schemes.iter().any(|scheme| scheme == "world")),
+            other => absent::<()>(other).map(|_| false),
+        }
+    }
+
     /// Reads nodes, and the names of the children of `directory`, at one instant.
     pub(crate) async fn read(&self, paths: Vec<String>, directory: Option<&str>) -> Result<Reading, Failure> {
         let count = paths.len();
@@ -308,6 +316,7 @@ enum Request {
     WatchTree(String, mpsc::UnboundedSender<(EventKind, String)>),
     Ephemerals,
     Sync(String),
+    Permissions(String),
     Permit {
         path: String,
         rights: i32,
@@ -328,6 +337,7 @@ impl Request {
             | Self::WatchExistence(path, _)
             | Self::WatchTree(path, _)
             | Self::Sync(path)
+            | Self::Permissions(path)
             | Self::Permit { path, .. } => path.len(),
             Self::Ephemerals => 0,
         }
@@ -342,6 +352,8 @@ enum Reply {
     Applied(Vec<Option<Stat>>),
     Path(String),
     Paths(Vec<String>),
+    /// The schemes of those who have rights on a node.
+    Schemes(Vec<String>),
     Stat(Stat),
     Node(Node),
     Children(Children),

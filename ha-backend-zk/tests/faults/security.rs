@@ -21,6 +21,7 @@ use super::site;
 
 pub(crate) const TESTS: &[Test] = &[
     ("security::what_a_user_made_is_denied_to_everybody_else", digest),
+    ("security::a_namespace_that_is_still_open_after_a_login_was_added_is_refused", still_open),
     ("security::a_collection_whose_permissions_were_taken_away_is_denied_and_the_session_goes_on", revoked),
     ("security::an_observer_that_may_only_read_sees_everything_and_is_denied_wishes", reader),
     ("security::a_server_that_insists_on_a_login_denies_those_without", enforced),
@@ -307,4 +308,25 @@ fn rotated_digest() {
     assert!(output.as_ref().unwrap().status.success(), "{output:?}");
     site::runtime().block_on(works(&url("NEW")));
     site::runtime().block_on(is_denied(&url("OLD")));
+}
+
+fn still_open() {
+    let zookeeper = start(ZooKeeper::builder());
+    site::runtime().block_on(async {
+        works(&url(&zookeeper, "", "")).await;
+        let node = connect(&url(&zookeeper, "app:secret@", "")).await.unwrap();
+        for error in [
+            node.mutex("m").unwrap().acquire().await.unwrap_err(),
+            node.work_set::<u8>("items").unwrap().add("a", &1).await.unwrap_err(),
+        ] {
+            assert!(
+                error.reason().contains("setAcl -R /faults/") && error.reason().contains("acl=open"),
+                "{error}"
+            );
+        }
+        let problems = node.inspect().problems().await.unwrap().found.problems;
+        assert_eq!(Vec::from_iter(problems.iter().map(|it| it.cause)), [ha_core::inspect::Cause::Exposed]);
+        node.shutdown(Duration::from_secs(10)).await.unwrap();
+        works(&url(&zookeeper, "app:secret@", "?acl=open")).await;
+    });
 }

@@ -23,6 +23,7 @@ const DELETE: i32 = 2;
 const EXISTS: i32 = 3;
 const GET_DATA: i32 = 4;
 const SET_DATA: i32 = 5;
+const GET_ACL: i32 = 6;
 const SET_ACL: i32 = 7;
 const GET_CHILDREN: i32 = 8;
 const SYNC: i32 = 9;
@@ -104,6 +105,7 @@ pub(super) fn request(request: &Request, access: Access) -> Encoder {
         Request::WatchTree(path, _) => Encoder::new(ADD_WATCH).text(path).int(RECURSIVE),
         Request::Ephemerals => Encoder::new(GET_EPHEMERALS).text("/"),
         Request::Sync(path) => Encoder::new(SYNC).text(path),
+        Request::Permissions(path) => Encoder::new(GET_ACL).text(path),
         Request::Permit { path, rights } => {
             Encoder::new(SET_ACL).text(path).acl(*rights, Access::Open).int(ANY_VERSION)
         }
@@ -234,6 +236,7 @@ impl Decoder {
                 Reply::Reading(self.reading(paths.len(), directory.is_some())?)
             }
             Request::Ephemerals => Reply::Paths(self.texts()?),
+            Request::Permissions(_) => Reply::Schemes(self.schemes()?),
             Request::Delete(_) | Request::WatchTree(..) | Request::Sync(_) | Request::Permit { .. } => {
                 Reply::Done
             }
@@ -309,6 +312,15 @@ impl Decoder {
     fn part(&mut self) -> Result<i32, Failure> {
         let (kind, is_end, _code) = (self.int()?, self.flag()?, self.int()?);
         if is_end { Err(Failure::incomplete()) } else { Ok(kind) }
+    }
+
+    fn schemes(&mut self) -> Result<Vec<String>, Malformed> {
+        let mut schemes = Vec::new();
+        for _ in 0..self.int()? {
+            let (_rights, scheme, _id) = (self.int()?, self.text()?, self.bytes()?);
+            schemes.push(scheme);
+        }
+        Ok(schemes)
     }
 
     fn node(&mut self) -> Result<Node, Malformed> {
