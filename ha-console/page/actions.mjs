@@ -6,7 +6,7 @@
 
 import { h, render } from "./dom.mjs";
 import { clock } from "./format.mjs";
-import { knowledge, lookAgain, now, platform, post } from "./live.mjs";
+import { TOKEN, knowledge, lookAgain, now, platform, post, reconnect } from "./live.mjs";
 import { badge, card, faint, table } from "./parts.mjs";
 
 /**
@@ -29,9 +29,6 @@ const ANSWERS = {
   unknown: ["warn", "Outcome unknown"],
 };
 
-/** Unlike a cookie, a tab's storage is not shared with other ports of the same host. */
-const TOKEN = "ha-console-token";
-
 const dialog = document.body.appendChild(document.createElement("dialog"));
 dialog.setAttribute("aria-labelledby", "dialog-title");
 dialog.addEventListener("close", () => {
@@ -49,6 +46,7 @@ export function takeTokenFromLink() {
   if (!token) return;
   sessionStorage.setItem(TOKEN, token);
   history.replaceState(null, "", "#/");
+  reconnect();
 }
 
 export function loginButton() {
@@ -107,13 +105,9 @@ function closeButton(label) {
  * @param {Action} [action] The action to propose after the login.
  * @param {string} [problem]
  */
-function askForToken(action, problem) {
+export function askForToken(action, problem) {
   const content = [
-    h(
-      "p",
-      null,
-      "A change needs the token of this console. This tab keeps it until you log out or close it.",
-    ),
+    h("p", null, "Enter the token of this console. This tab keeps it until you log out or close it."),
     h("input", {
       type: "password",
       "aria-label": "Token",
@@ -129,6 +123,7 @@ function askForToken(action, problem) {
     const { status, body } = await post("login", {}, { token });
     if (status !== 204) return askForToken(action, body.error);
     sessionStorage.setItem(TOKEN, token);
+    reconnect();
     lookAgain();
     return action ? propose(action) : dialog.close();
   });
@@ -151,9 +146,7 @@ async function perform(action) {
   const attempt = { action, at: now(), answer: "pending" };
   attempts.unshift(attempt);
   show(attempt);
-  const { status, body } = await post("actions", action.request, {
-    token: sessionStorage.getItem(TOKEN) ?? "",
-  });
+  const { status, body } = await post("actions", action.request);
   // A rejected request had no effect. Any other failure may have come after the change.
   const isRejected = status >= 400 && status < 500;
   Object.assign(

@@ -4,7 +4,7 @@
 /** @import { Finding } from "./findings.mjs" */
 /** @import { Kind } from "./types.mjs" */
 
-import { loginButton, takeTokenFromLink } from "./actions.mjs";
+import { askForToken, loginButton, takeTokenFromLink } from "./actions.mjs";
 import { h, render, visible } from "./dom.mjs";
 import { findings, needsAttention } from "./findings.mjs";
 import { clock, number } from "./format.mjs";
@@ -57,6 +57,11 @@ function draw() {
 }
 
 function drawPage() {
+  if (connection.needsToken) {
+    const text = "This console needs its token. Open the link that it has printed, or ";
+    const button = h("button.primary", { onclick: () => askForToken() }, "Log in");
+    return render(root, h("main", null, empty(text, button)));
+  }
   if (!platform) {
     const text = connection.failure
       ? `The console does not respond (${connection.failure}). This page keeps trying.`

@@ -85,7 +85,10 @@ class Picture {
 export let platform;
 
 /** `failure` is the reason why the last frame request failed. */
-export const connection = { isOpen: false, failure: "", heardAt: 0 };
+export const connection = { isOpen: false, needsToken: false, failure: "", heardAt: 0 };
+
+/** Unlike a cookie, a tab's storage is not shared with other ports of the same host. */
+export const TOKEN = "ha-console-token";
 
 /** @typedef {{at: number, ready: number, ended: number, total: number}} Sample */
 /** @type {Map<string, Sample[]>} */
@@ -116,6 +119,13 @@ function supervise() {
   notify();
 }
 
+/** Connects at once, after a login. */
+export function reconnect() {
+  if (!connection.needsToken) return;
+  disconnect("");
+  void connect();
+}
+
 /** Polls until a request fails. That may lose a frame, so the next connection starts over. */
 async function connect() {
   /** Replaces the old state once it is complete. @type {Picture | undefined} */
@@ -124,8 +134,10 @@ async function connect() {
   const { signal } = polling;
   connection.heardAt = performance.now();
   while (!signal.aborted) {
-    const { status, body } = await post("frame", { browser: fresh?.last.browser }, { signal });
+    const { status, body, isOfProxy } = await post("frame", { browser: fresh?.last.browser }, { signal });
     if (signal.aborted) return;
+    connection.needsToken = status === 401 && !isOfProxy;
+    if (connection.needsToken) sessionStorage.removeItem(TOKEN);
     if (status !== 200 || !body.frame) return disconnect(body.error);
     fresh = receive(fresh, body);
     if (fresh.last.frame.is_complete) await new Promise((resolve) => setTimeout(resolve, PAUSE));
@@ -208,10 +220,11 @@ function sampleWorkSets() {
  * Sends a POST request to the console and returns the response.
  * @param {string} path
  * @param {object} body
- * @param {{token?: string, signal?: AbortSignal}} [options]
- * @returns {Promise<{status: number, body: any}>} The status is 0 if there was no response.
+ * @param {{token?: string | null, signal?: AbortSignal}} [options]
+ * @returns {Promise<{status: number, body: any, isOfProxy?: boolean}>} The status is 0 if there was no response.
  */
-export async function post(path, body, { token, signal = AbortSignal.timeout(2 * MINUTE) } = {}) {
+export async function post(path, body, options = {}) {
+  const { token = sessionStorage.getItem(TOKEN), signal = AbortSignal.timeout(2 * MINUTE) } = options;
   // An authenticating proxy needs the `Authorization` header for itself.
   const headers = { "content-type": "application/json", ...(token && { "x-console-token": token }) };
   /** @type {RequestInit} */
@@ -223,7 +236,8 @@ export async function post(path, body, { token, signal = AbortSignal.timeout(2 *
     const error = isLogin
       ? "a proxy asks for a login; reload the page"
       : `the answer has status ${response.status}`;
-    return { status: response.status, body: await response.json().catch(() => ({ error })) };
+    const json = await response.json().catch(() => undefined);
+    return { status: response.status, body: json ?? { error }, isOfProxy: !json };
   } catch {
     return { status: 0, body: { error: "the console does not respond" } };
   }

@@ -6,21 +6,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Json;
-use axum::extract::{FromRequestParts, State};
-use axum::http::request::Parts;
-use axum::http::{StatusCode, header};
+use axum::extract::State;
 use ha_core::steer::Answer;
 use ha_core::work_set::{Cancelled, DeadLetterFilter, WorkSet};
 use ha_core::{Coordinator, Effect, Error};
 use serde::{Deserialize, Serialize};
 
 use crate::items::Filter;
-use crate::shared::{Refusal, Shared, within};
+use crate::login::MayChange;
+use crate::shared::{Shared, within};
 
 /// The timeout for changing items. `steer` uses the same timeout for its commands.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// The header that carries the token. A proxy may need `Authorization` for itself.
-const TOKEN_HEADER: &str = "x-console-token";
 /// The node name prefix of the sessions that `steer` opens. Sixteen hex digits follow.
 const OPERATOR: &str = "operator-";
 
@@ -51,37 +48,8 @@ pub(crate) enum Outcome {
     Unknown(String),
 }
 
-/// Proves that the request has the token. Unlike a cookie, a browser never adds these headers
-/// automatically.
-#[derive(Debug)]
-pub(crate) struct LoggedIn;
-
-impl FromRequestParts<Arc<Shared>> for LoggedIn {
-    type Rejection = Refusal;
-
-    async fn from_request_parts(request: &mut Parts, shared: &Arc<Shared>) -> Result<Self, Refusal> {
-        let Some(login) = &shared.access.login else {
-            let reason = "this console is read-only; start it with --allow-changes";
-            return Err(Refusal(StatusCode::FORBIDDEN, reason.to_owned()));
-        };
-        let text = |name: &str| request.headers.get(name)?.to_str().ok();
-        let bearer = text(header::AUTHORIZATION.as_str()).and_then(|given| given.split_once(' '));
-        let bearer =
-            bearer.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer")).map(|(_, token)| token);
-        if text(TOKEN_HEADER).into_iter().chain(bearer).any(|token| login.accepts(token.trim())) {
-            return Ok(Self);
-        }
-        tracing::warn!("the console has refused a request without the right token");
-        Err(Refusal(StatusCode::UNAUTHORIZED, "this is not the token of the console".to_owned()))
-    }
-}
-
-pub(crate) async fn log_in(_: LoggedIn) -> StatusCode {
-    StatusCode::NO_CONTENT
-}
-
 pub(crate) async fn perform(
-    _: LoggedIn,
+    _: MayChange,
     State(shared): State<Arc<Shared>>,
     Json(action): Json<Action>,
 ) -> Json<Outcome> {

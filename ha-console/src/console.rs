@@ -7,7 +7,7 @@ use axum::routing::{get, post};
 use axum::{Router, middleware};
 use ha_core::Coordinator;
 
-use crate::login::Login;
+use crate::login::{self, Login, MayView};
 use crate::shared::{Access, Shared};
 use crate::{actions, assets, guard, items, reader, stream};
 
@@ -18,13 +18,14 @@ use crate::{actions, assets, guard, items, reader, stream};
 ///   nodes, elections and operator commands.
 /// * A request is refused unless its `Host` is loopback or [allowed](Self::allow_host).
 ///   Cross-origin requests are refused too.
+/// * Viewing needs the token of the [`login`](Self::login), unless the console is [`public`](Self::public).
+///   With neither, it shows nothing.
 /// * A change needs [`allow_changes`](Self::allow_changes), and the token of that login.
 /// * Item payloads, headers and results never leave the process without
 ///   [`show_payloads`](Self::show_payloads).
 ///
 /// # Not promised
-/// Viewing needs no login. Every client that reaches the port sees names, notes and the reasons of
-/// failures. The console does not support TLS.
+/// The console does not support TLS.
 #[derive(Debug)]
 #[must_use = "a console does nothing until `into_router`"]
 pub struct Console {
@@ -41,13 +42,25 @@ impl Console {
         Self { coordinator, access: Access::default() }
     }
 
-    /// Lets a user with the token of `login` transfer, drain, pause, redrive, cancel, delete dead
+    /// Lets a user with the token of `login` view the console. A link that ends in `#login=TOKEN` logs in.
+    pub fn login(mut self, login: Login) -> Self {
+        self.access.login = Some(login);
+        self
+    }
+
+    /// Lets every client view the console. Use it behind the service's own login. Changes still need the token.
+    pub fn public(mut self) -> Self {
+        self.access.is_public = true;
+        self
+    }
+
+    /// Like [`login`](Self::login), and that user may also transfer, drain, pause, redrive, cancel, delete dead
     /// letters and run jobs.
     ///
     /// An observer opens a session for each change, so it needs write permission.
     pub fn allow_changes(mut self, login: Login) -> Self {
-        self.access.login = Some(login);
-        self
+        self.access.allows_changes = true;
+        self.login(login)
     }
 
     /// Shows item payloads, headers and results to every user who can see the page.
@@ -93,6 +106,9 @@ impl Console {
     /// Outside of a tokio runtime.
     pub fn into_router(self) -> Router {
         let shared = Arc::new(Shared::new(self.coordinator, self.access));
+        if shared.access.login.is_none() && !shared.access.is_public {
+            tracing::warn!("the console shows nothing until it gets `Console::login` or `Console::public`");
+        }
         reader::start_all(&shared);
         let api = Router::new()
             .route("/api/events", get(stream::events))
@@ -102,7 +118,8 @@ impl Console {
             .route("/api/items", post(items::page))
             .route("/api/dead-letters", post(items::dead_letters))
             .route("/api/item", post(items::one))
-            .route("/api/login", post(actions::log_in))
+            .route_layer(middleware::from_extractor_with_state::<MayView, _>(Arc::clone(&shared)))
+            .route("/api/login", post(login::log_in))
             .route("/api/actions", post(actions::perform));
         let guard = middleware::from_fn_with_state(shared.access.hosts.as_slice().into(), guard::check);
         api.with_state(shared).merge(assets::router()).layer(guard)

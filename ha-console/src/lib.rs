@@ -32,7 +32,7 @@
 // `stream`   sends those updates in frames
 // `page/`    the scripts, which `assets` serves
 //
-// Every request passes `guard` first. `items` and `actions` access the store per request.
+// Every request passes `guard` and `login` first. `items` and `actions` access the store per request.
 mod actions;
 mod assets;
 mod console;

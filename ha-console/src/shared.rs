@@ -19,8 +19,11 @@ const LOOKUPS_AT_ONCE: usize = 2;
 /// What the operator allows.
 #[derive(Debug, Default)]
 pub(crate) struct Access {
-    /// `None` forbids all changes.
+    /// Without one, only a public console shows anything.
     pub(crate) login: Option<Login>,
+    pub(crate) allows_changes: bool,
+    /// Whether viewing needs no token.
+    pub(crate) is_public: bool,
     pub(crate) shows_payloads: bool,
     /// The host names allowed in addition to loopback, in lowercase, with an optional port.
     pub(crate) hosts: Vec<String>,

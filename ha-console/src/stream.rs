@@ -115,7 +115,7 @@ fn next_message(shared: &Shared, id: u64) -> Option<(String, bool)> {
         namespace: coordinator.namespace(),
         backend: coordinator.capabilities().backend,
         is_recovering: health.recovering,
-        allows_changes: access.login.is_some(),
+        allows_changes: access.allows_changes,
         frame: mirror.next_frame(id)?,
     };
     Some((serde_json::to_string(&message).ok()?, message.frame.is_complete))

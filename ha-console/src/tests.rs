@@ -40,7 +40,11 @@ impl Site {
     async fn new(configure: fn(Console) -> Console) -> Self {
         let store = MemoryBackend::new();
         let observer = builder(&store, "console").observer().connect().await.unwrap();
-        Self { router: configure(Console::new(observer.clone())).into_router(), store, observer }
+        Self {
+            router: configure(Console::new(observer.clone()).login(Login::new(TOKEN).unwrap())).into_router(),
+            store,
+            observer,
+        }
     }
 
     async fn node(&self, name: &str) -> Coordinator {
@@ -62,7 +66,7 @@ impl Site {
     }
 
     async fn open(&self) -> Page {
-        let stream = self.send("/api/events", &[LOCAL], None).await.into_body().into_data_stream();
+        let stream = self.send("/api/events", &[LOCAL, BEARER], None).await.into_body().into_data_stream();
         Page { stream, last: Value::Null, things: json!({}), events: Vec::new() }
     }
 
@@ -147,6 +151,25 @@ async fn a_page_of_another_origin_is_refused_also_with_the_token() {
     assert_eq!(log_in(("sec-fetch-site", "cross-site")).await, StatusCode::FORBIDDEN);
     let link = [LOCAL, ("sec-fetch-site", "cross-site"), ("sec-fetch-dest", "document")];
     assert_eq!(site.send("/", &link, None).await.status(), StatusCode::OK);
+}
+
+#[tokio::test]
+async fn viewing_needs_the_token_unless_the_console_is_public() {
+    let (private, public) = (Site::new(|it| it).await, Site::new(Console::public).await);
+    let router = Console::new(private.observer.clone()).into_router();
+    let without_login = Site { router, store: private.store.clone(), observer: private.observer.clone() };
+    for route in ["events", "frame", "look", "work-set", "items", "dead-letters", "item"] {
+        let status = async |site: &Site, header| {
+            let body = (route != "events").then(|| json!({}));
+            site.send(&format!("/api/{route}"), &[LOCAL, header], body).await.status()
+        };
+        let (anonymous, wrong) = (("accept", "*/*"), ("x-console-token", "0123456789abcdeF"));
+        assert_eq!(status(&private, anonymous).await, StatusCode::UNAUTHORIZED, "{route}");
+        assert_eq!(status(&private, wrong).await, StatusCode::UNAUTHORIZED, "{route}");
+        assert_eq!(status(&without_login, BEARER).await, StatusCode::FORBIDDEN, "{route}");
+        assert_eq!(status(&private, BEARER).await, status(&public, anonymous).await, "{route}");
+    }
+    assert_eq!(public.send("/api/frame", &[LOCAL], Some(json!({}))).await.status(), StatusCode::OK);
 }
 
 #[tokio::test]

@@ -79,6 +79,11 @@ impl CommandLine {
         }
     }
 
+    /// The program, for texts that are stored or logged. The arguments may hold a secret.
+    pub(crate) fn name(&self) -> String {
+        quoted(&self.program)
+    }
+
     pub(crate) fn mentions(&self, placeholder: &str) -> bool {
         self.arguments.iter().any(|argument| argument.to_string_lossy().contains(placeholder))
     }

@@ -19,7 +19,7 @@ const TOKEN_BYTES: usize = 1024;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// A port on loopback, or an address with a port; viewing needs no login
+    /// A port on loopback, or an address with a port
     #[arg(long, value_name = "ADDRESS", value_parser = address, default_value = "127.0.0.1:7070")]
     listen: SocketAddr,
     /// An additional host name that browsers use to reach the console; may be repeated
@@ -29,8 +29,11 @@ pub(crate) struct Options {
     #[arg(long)]
     allow_changes: bool,
     /// A file that contains the login token; default: a new token, printed as a link
-    #[arg(long, value_name = "FILE", requires = "allow_changes")]
+    #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
+    /// Lets every client view the console without the token, as behind a proxy that has its own login
+    #[arg(long)]
+    public: bool,
     /// Shows the payloads, headers and results of items
     #[arg(long)]
     show_payloads: bool,
@@ -76,7 +79,7 @@ impl Options {
     fn login(&self) -> Result<Option<Login>> {
         match &self.token_file {
             Some(file) => read_token(file).map(Some),
-            None => Ok(self.allow_changes.then(Login::random).transpose()?),
+            None => Ok((self.allow_changes || !self.public).then(Login::random).transpose()?),
         }
     }
 
@@ -87,16 +90,19 @@ impl Options {
 
     fn console(&self, node: ha::Coordinator, login: Option<Login>) -> Console {
         let console = self.hosts().iter().fold(Console::new(node), |it, host| it.allow_host(host));
-        let console = login.into_iter().fold(console, Console::allow_changes);
+        let console = login
+            .into_iter()
+            .fold(console, if self.allow_changes { Console::allow_changes } else { Console::login });
+        let console = if self.public { console.public() } else { console };
         if self.show_payloads { console.show_payloads() } else { console }
     }
 
     /// Prints the link. A token read from a file is omitted, to keep it out of logs.
     fn announce(&self, settings: &Settings, mut address: SocketAddr, login: Option<&Login>) -> Result<()> {
         if !address.ip().is_loopback() {
-            tracing::warn!(
-                "every client that reaches {address} can view the console, which does not use TLS"
-            );
+            let exposed =
+                if self.public { "every client can view it" } else { "its token crosses the network" };
+            tracing::warn!("the console on {address} does not use TLS, and {exposed}");
         }
         if address.ip().is_unspecified() {
             address.set_ip(Ipv4Addr::LOCALHOST.into());

@@ -20,9 +20,13 @@ const LEFT_ALONE: [i32; 6] = [SIGHUP, SIGPIPE, SIGBUS, SIGFPE, SIGILL, SIGSEGV];
 /// Whether PID 1 exits on a signal that would terminate any other process.
 static EXITS_AT_ONCE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(AtomicBool::new(true)));
 
+/// Whether the parent has ignored SIGINT, as a script does for a command in the background.
+static IGNORES_INTERRUPT: AtomicBool = AtomicBool::new(false);
+
 /// Resets the signals that the parent blocked or ignored. Call it before starting any thread.
 pub(crate) fn reset() {
     let ignored = ignored();
+    IGNORES_INTERRUPT.store(ignored.contains(&SIGINT), Ordering::Relaxed);
     for signal in ignored.iter().filter(|signal| !LEFT_ALONE.contains(signal)) {
         restore_on_exec(*signal);
     }
@@ -50,6 +54,18 @@ pub(crate) fn restore_on_exec(signal: i32) {
 /// Records that the stop signals now have handlers that shut down gracefully.
 pub(crate) fn stops_are_caught() {
     EXITS_AT_ONCE.store(false, Ordering::SeqCst);
+}
+
+/// Lets SIGTERM end the process again, and with `on_interrupt` SIGINT too.
+pub(crate) fn stops_end_process(on_interrupt: bool) {
+    for signal in [SIGTERM].into_iter().chain(on_interrupt.then_some(SIGINT)) {
+        signal_hook::flag::register_conditional_default(signal, Arc::new(AtomicBool::new(true))).ok();
+    }
+    EXITS_AT_ONCE.store(true, Ordering::SeqCst);
+}
+
+pub(crate) fn ignores_interrupt() -> bool {
+    IGNORES_INTERRUPT.load(Ordering::Relaxed)
 }
 
 /// Whether this is PID 1, as in a container. The kernel then drops signals that have no handler.

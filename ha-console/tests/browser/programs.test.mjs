@@ -96,6 +96,7 @@ describe("hactl console", { concurrency: true }, () => {
 
     const httpCredentials = { username: "ops", password: "secret" };
     const { page, faults } = await stage.open(`http://127.0.0.1:${port}/ha/`, { httpCredentials });
+    await shows(page.locator("main"), "This console needs its token");
     await page.getByRole("button", { name: "Log in" }).click();
     for (const [given, answer] of [
       [token.toUpperCase(), "not the token"],
@@ -109,12 +110,13 @@ describe("hactl console", { concurrency: true }, () => {
     await page.close();
   });
 
-  it("only looks by default, and prints no token of a file", async (t) => {
+  it("prints no token of a file, and has none if it is public", async (t) => {
     const [file, token] = [join(folder, "token"), "0123456789abcdef"];
     await writeFile(file, `${token}\r\n`);
     const serve = ["--url", `local://${folder}/hactl.db`, "--json", "console", "--listen", ":0"];
     for (const [flags, status] of /** @type {const} */ ([
-      [[], 403],
+      [["--public"], 403],
+      [["--token-file", file], 204],
       [["--allow-changes", "--token-file", file], 204],
     ])) {
       const hactl = await start("hactl", ...serve, ...flags);

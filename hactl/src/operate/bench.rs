@@ -47,7 +47,7 @@ pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
 
 /// Times `count` writes of one small entry.
 pub(super) async fn commits(operator: &Operator, count: usize) -> Result<Vec<Duration>> {
-    let entries = operator.node.store().collection(COLLECTION)?;
+    let entries = operator.node.store().restorable().collection(COLLECTION)?;
     let mut stamp =
         operator.settings.read(entries.get(operator.node.node())).await?.map(|it| it.stamp().clone());
     let mut times = Vec::new();

@@ -5,6 +5,7 @@ mod bench;
 mod confirm;
 mod crashes;
 mod doctor;
+mod halfway;
 mod job;
 mod json_text;
 mod moving;

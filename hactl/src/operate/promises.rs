@@ -185,10 +185,11 @@ pub(super) fn verified_server(url: &StoreUrl, servers: Servers) -> Promise {
             met => (met, "only sslmode=verify-full proves the server; add it to the URL, with sslrootcert"),
         },
         Scheme::Mysql => match servers.is_verified {
-            Some(true) => {
-                (Some(true), "ssl_mode=verify_identity, or a socket of this machine, proves the server")
-            }
-            met => (met, "only ssl_mode=verify_identity proves the server; add it to the URL, with ssl_ca"),
+            Some(true) => (
+                Some(true),
+                "ssl_mode=verify_identity, ssl_fingerprint or a socket of this machine proves the server",
+            ),
+            met => (met, "only ssl_mode=verify_identity with ssl_ca, or ssl_fingerprint, proves the server"),
         },
         Scheme::Kubernetes => match servers.is_verified {
             Some(true) => (Some(true), "TLS verifies the certificate of the API server"),
@@ -197,8 +198,8 @@ pub(super) fn verified_server(url: &StoreUrl, servers: Servers) -> Promise {
             }
         },
         Scheme::RedissSentinel | Scheme::RedissCluster if !names_its_servers => (
-            Some(false),
-            "the servers name the primary, and any host with a public certificate passes; add ca or domain to the URL",
+            Some(true),
+            "TLS verifies the certificate of each server, whose name has to be in the domain of the URL's hosts",
         ),
         _ if url.is_tls() => (Some(true), "TLS verifies the certificate and the name of the server"),
         _ => {

@@ -178,7 +178,7 @@ async fn execute(settings: &Settings, line: &CommandLine, state: &Value) -> Resu
         output::check_reader()?;
     }
     if !status.success() {
-        tracing::warn!("`{}` has failed ({status})", Visible(line));
+        tracing::warn!("`{}` has failed ({status})", Visible(line.name()));
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! `hactl work-set run`: one guarded command for each item.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::num::NonZeroU16;
@@ -27,6 +27,13 @@ use crate::setup::Setup;
 
 /// How often `--until-drained` looks for a key that is blocked.
 const EXPLAIN_EVERY: Duration = Duration::from_secs(10);
+
+/// The pause after a completion has failed.
+const RETRY_AFTER: Duration = Duration::from_millis(200);
+/// How much of a command's output is read as JSON. White space can make that much longer than a result.
+const OUTPUT_BYTES: usize = 1 << 20;
+/// How much of its end is searched for a delay.
+const TAIL_BYTES: usize = 4 << 10;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
@@ -81,7 +88,8 @@ pub(crate) struct Options {
     /// Leaves HA_PASSWORD in the environment of commands
     #[arg(long, help_heading = "The command")]
     pass_password: bool,
-    /// Exit code 0 completes the item, with standard output as its result if that is JSON
+    /// Exit code 0 completes the item, with standard output as its result if that is JSON; a result that
+    /// cannot be stored makes it a dead letter
     #[arg(last = true, required = true, value_name = "COMMAND")]
     command: Vec<OsString>,
 }
@@ -94,6 +102,12 @@ struct Worker<'a> {
     timing: Timing,
     work: WorkSet<JsonText>,
     entry: Entry,
+}
+
+/// The beginning and the end of a command's standard output.
+struct Output {
+    head: Vec<u8>,
+    tail: Vec<u8>,
 }
 
 /// The outcome for an item.
@@ -185,7 +199,7 @@ impl Worker<'_> {
     async fn handle(&self, claim: InFlight<JsonText>) -> Result<()> {
         let verdict = self.execute(&claim).await?;
         self.report(&verdict);
-        if let Err(error) = settle(claim, verdict).await {
+        if let Err(error) = settle(claim, verdict, self.control).await {
             tracing::warn!("{error}");
         }
         // A slow reader delays the next item and the exit, so that no output is lost.
@@ -239,11 +253,14 @@ impl Worker<'_> {
             has_ended.send_replace(true);
             ended
         };
-        let (ended, output, errors) = tokio::join!(
-            command,
-            tail(output, json_text::MOST_BYTES + 1, &has_ended, async |_| {}),
-            relay(errors, &has_ended)
-        );
+        let head = RefCell::new(Vec::new());
+        let keep_head = async |bytes: &[u8]| {
+            let mut head = head.borrow_mut();
+            let room = OUTPUT_BYTES - head.len();
+            head.extend(bytes.iter().take(room));
+        };
+        let (ended, tail, errors) =
+            tokio::join!(command, tail(output, TAIL_BYTES, &has_ended, keep_head), relay(errors, &has_ended));
         let ended = ended?;
         if supervision.is_cancelled() {
             return Ok(Verdict::Cancelled);
@@ -254,22 +271,22 @@ impl Worker<'_> {
                 self.options.timeout.unwrap_or_default()
             )));
         }
-        Ok(self.judge(claim.id(), ended, &output, &errors))
+        Ok(self.judge(ended, &Output { head: head.take(), tail }, &errors))
     }
 
-    fn judge(&self, id: &str, ended: Ended, output: &[u8], errors: &[u8]) -> Verdict {
+    fn judge(&self, ended: Ended, output: &Output, errors: &[u8]) -> Verdict {
         // A command that was asked to stop may exit with 0 without finishing its work.
         if ended.reason != Reason::Itself {
             return Verdict::Interrupted;
         }
         if ended.is_success() {
-            return Verdict::Done(result(id, output).unwrap_or_else(json_text::null));
+            return result(&output.head).map_or_else(unstorable, Verdict::Done);
         }
         let reason = capture::reason(errors, ended);
         match ended.status {
             Some(Status::Exited(code)) if self.options.bury_code.contains(&code) => Verdict::Buried(reason),
             Some(Status::Exited(code)) if self.options.postpone_code.contains(&code) => {
-                let wished = delay(output, self.daemon.node.runtime().wall_clock());
+                let wished = delay(&output.tail, self.daemon.node.runtime().wall_clock());
                 Verdict::Postponed(wished.unwrap_or(self.options.postpone_for), reason)
             }
             _ => Verdict::Failed(reason),
@@ -307,40 +324,46 @@ fn delay(output: &[u8], wall: Duration) -> Option<Duration> {
     })
 }
 
-/// The output of the command for item `id`, if it is JSON within the size limit.
-fn result(id: &str, output: &[u8]) -> Option<JsonText> {
-    if output.len() > json_text::MOST_BYTES {
-        return None;
-    }
-    let text = match ha::setting::read_text(output, usize::MAX) {
-        Ok(text) => text,
-        Err(error) => {
-            // Output that is not meant as JSON is no result, in any encoding.
-            serde_json::from_str::<JsonText>(&String::from_utf8_lossy(output)).ok()?;
-            tracing::warn!("item {id:?} is done without its result: {error}; let the command print UTF-8");
-            return None;
+/// The result in the `output` of a command; `null` if that is not JSON. Fails for JSON that cannot be stored.
+fn result(output: &[u8]) -> std::result::Result<JsonText, String> {
+    let text = ha::setting::read_text(output, usize::MAX);
+    let lossy = String::from_utf8_lossy(output);
+    match serde_json::from_str::<JsonText>(text.as_deref().unwrap_or(&lossy)) {
+        Err(error) if !(error.is_eof() && output.len() == OUTPUT_BYTES) => Ok(json_text::null()),
+        Ok(json) if output.len() < OUTPUT_BYTES => {
+            text.map_err(|error| error.to_string())?;
+            json_text::check(&json).map_err(|error| error.to_string())?;
+            Ok(json_text::to_store(&json))
         }
-    };
-    let json: JsonText = serde_json::from_str(&text).ok()?;
-    if let Err(error) = json_text::check(&json) {
-        tracing::warn!("item {id:?} is done without its result: {error}");
-        return None;
+        _ => Err(format!("it has more than {OUTPUT_BYTES} bytes, and at most {} fit", json_text::MOST_BYTES)),
     }
-    Some(json_text::one_line(&json))
 }
 
-async fn settle(claim: InFlight<JsonText>, verdict: Verdict) -> std::result::Result<(), ha::Error> {
+/// A retry would do the work again, and come to the same result.
+fn unstorable(reason: impl std::fmt::Display) -> Verdict {
+    Verdict::Buried(format!("the command has succeeded, but its result cannot be stored: {reason}"))
+}
+
+async fn settle(
+    claim: InFlight<JsonText>,
+    verdict: Verdict,
+    control: &Control,
+) -> std::result::Result<(), ha::Error> {
     let id = claim.id().to_owned();
     let settled = match verdict {
-        Verdict::Done(mut result) => loop {
+        Verdict::Done(result) => loop {
             match claim.complete(&result).await {
-                // The work is done, so do not retry the item just because its result is too large.
-                Err(error) if error.kind() == ha::ErrorKind::TooLarge && result.get() != "null" => {
-                    tracing::warn!("item {id:?} is done without its result: {error}");
-                    result = json_text::null();
+                // The result waits for room, and the work-set reports a stall meanwhile.
+                Err(error)
+                    if error.is_store_full() && claim.is_valid() && control.stop_signal().is_none() =>
+                {
+                    tokio::time::sleep(RETRY_AFTER).await;
+                }
+                Err(error) if error.kind() == ha::ErrorKind::TooLarge => {
+                    return Box::pin(settle(claim, unstorable(error.reason()), control)).await;
                 }
                 Err(error) if error.is_transient() && claim.is_valid() => {
-                    tokio::time::sleep(Duration::from_millis(200)).await;
+                    tokio::time::sleep(RETRY_AFTER).await
                 }
                 settled => break settled,
             }

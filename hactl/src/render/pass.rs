@@ -217,7 +217,7 @@ impl Service<'_> {
             Ok(Err(error)) => error.to_string(),
             Err(_elapsed) => format!("no end after {:?}; see --timeout", self.options.timeout),
         };
-        Err(Failure::new(Cause::No, format_args!("`{}` has failed ({how})", Visible(line))))
+        Err(Failure::new(Cause::No, format_args!("`{}` has failed ({how})", Visible(line.name()))))
     }
 }
 

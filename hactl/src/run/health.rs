@@ -105,7 +105,7 @@ impl Check<'_> {
         let mut complaint = self.once().await.err();
         loop {
             if let Some(complaint) = complaint {
-                let (check, failure) = (Visible(self.line), self.show(complaint));
+                let (check, failure) = (Visible(self.line.name()), self.show(complaint));
                 tracing::warn!("the check `{check}` fails ({failure}), so this node does not serve");
                 systemd::status(format_args!("the check fails: {failure}"));
                 fail(&failure);
@@ -168,7 +168,7 @@ impl Check<'_> {
         let output = tokio::time::timeout(Duration::from_millis(250), output).await;
         let output = output.ok().and_then(Result::ok).unwrap_or_default();
         for line in lines(&output) {
-            tracing::debug!("`{}` says: {}", Visible(self.line), Visible(line));
+            tracing::debug!("`{}` says: {}", Visible(self.line.name()), Visible(line));
         }
         let said = lines(&output).next_back().map(|line| format!(": {}", Visible(format!("{line:.200}"))));
         Err(Complaint { summary: format!("{ended}{}", said.unwrap_or_default()), output })

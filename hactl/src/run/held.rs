@@ -270,11 +270,11 @@ async fn campaign(
     }
 }
 
-/// What `hactl status` shows of a holder.
+/// What `hactl status` shows of a holder. Arguments can be secret, so it has none.
 fn note(options: &Options) -> String {
     options.note.clone().unwrap_or_else(|| {
         let mut what: String = options.vip.iter().map(|vip| format!("address {vip}, ")).collect();
-        what += &options.line().map_or_else(|| "hactl".to_owned(), |line| line.to_string());
+        what += &options.line().map_or_else(|| "hactl".to_owned(), |line| line.name());
         while what.len() > NOTE_BYTES {
             what.pop();
         }

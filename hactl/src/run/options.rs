@@ -87,7 +87,7 @@ pub(crate) struct Options {
     /// Campaigns only if HA_CAPABILITIES includes this capability
     #[arg(long, requires = "lead", value_name = "CAPABILITY", value_parser = name, help_heading = "What to hold")]
     pub(super) requires: Vec<String>,
-    /// A note that `hactl status` shows; default: the command, the user and the host
+    /// A note that `hactl status` shows; default: the program without its arguments, the user and the host
     #[arg(long, value_name = "TEXT", help_heading = "What to hold")]
     pub(super) note: Option<String>,
 

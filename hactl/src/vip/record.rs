@@ -48,7 +48,7 @@ impl Recorder {
         Ok(Self {
             vip: vip.clone(),
             node: node.node().to_owned(),
-            records: node.store().collection(COLLECTION)?,
+            records: node.store().restorable().collection(COLLECTION)?,
             seen: RefCell::new(None),
             until: Cell::new(None),
             has_warned: Cell::new(false),

@@ -1,5 +1,7 @@
 //! The messages that `hactl` shows to operators are accurate.
 
+use rustix::process::Signal;
+
 use crate::site::{Site, text};
 
 crate::scenarios! {
@@ -10,11 +12,13 @@ crate::scenarios! {
     an_unknown_work_set_does_not_look_like_an_empty_one on FILE,
     show_and_list_agree_on_a_delayed_item on FILE,
     status_finds_a_name_and_shows_each_node_once on FILE,
-    status_shows_a_command_with_its_quotes_and_its_user on FILE needs ["id"],
+    status_shows_a_program_with_its_user_and_without_its_arguments on FILE needs ["id"],
     a_refusal_names_a_failing_check_instead_of_a_holder on FILE,
     doctor_tells_one_reader_of_a_failure_once on FILE,
     the_first_wait_of_redis_is_explained_and_doctor_does_not_lengthen_it on REDIS,
     json_that_a_worker_cannot_read_is_not_stored on FILE,
+    a_result_that_is_too_large_makes_a_dead_letter_and_other_output_does_not on FILE,
+    an_interrupted_command_says_how_far_it_has_come on FILE,
 }
 
 /// Runs `line`, which must succeed, and returns its standard error.
@@ -61,7 +65,7 @@ fn output_that_is_no_utf_8_is_not_replaced_in_silence(site: &Site) {
     site.ok("hactl work-set add w 1");
     let said = warning(site, "hactl work-set run w --until-drained --bury-code 1 -- sh work");
     assert_eq!(site.json("work-set show w 1")["reason"], r"caf\xe9 (exit code 1)");
-    assert!(said.contains("\"0\" is done without its result"), "{said}");
+    assert!(said.contains("its result cannot be stored"), "{said}");
 }
 
 fn an_unknown_work_set_does_not_look_like_an_empty_one(site: &Site) {
@@ -100,11 +104,11 @@ fn status_finds_a_name_and_shows_each_node_once(site: &Site) {
     site.fails("hactl status lokcs e", 2, "not a kind");
 }
 
-fn status_shows_a_command_with_its_quotes_and_its_user(site: &Site) {
-    let table = site.ok("hactl run --lock l -- sh -c 'hactl status locks'");
+fn status_shows_a_program_with_its_user_and_without_its_arguments(site: &Site) {
+    let table = site.ok("hactl run --lock l -- sh -c 'hactl status locks' --password=trustno1");
     let named = site.run("id -un");
     let user = if named.status.success() { text(&named.stdout) } else { "uid".to_owned() };
-    assert!(table.contains(&format!("sh -c 'hactl status locks' ({}", user.trim())), "{table}");
+    assert!(table.contains(&format!(" sh ({}", user.trim())) && !table.contains("trustno1"), "{table}");
 }
 
 fn a_refusal_names_a_failing_check_instead_of_a_holder(site: &Site) {
@@ -141,7 +145,35 @@ fn json_that_a_worker_cannot_read_is_not_stored(site: &Site) {
         site.fails("sh -c 'hactl work-set add w <lines'", 2, "line 1");
     }
     site.ok("hactl work-set add w a");
-    assert!(
-        warning(site, "hactl work-set run w --until-drained -- echo 1E400").contains("without its result")
+    assert!(warning(site, "hactl work-set run w --until-drained -- echo 1E400").contains("cannot be stored"));
+}
+
+fn a_result_that_is_too_large_makes_a_dead_letter_and_other_output_does_not(site: &Site) {
+    site.write("large", &format!("\"{}\"", "x".repeat(40_000)));
+    site.write("huge", &format!("[{}1]", "1,".repeat(1 << 20)));
+    site.write("spaced", &format!("[{}1]", " ".repeat(40_000)));
+    site.write("log", &"[info] a line of a log\n".repeat(100_000));
+    for id in ["large", "huge", "spaced", "log"] {
+        site.ok(&format!("hactl work-set add w {id}"));
+    }
+    site.ok("hactl work-set run w --until-drained -- sh -c 'echo $HA_ITEM >>runs; cat $HA_ITEM'");
+    assert_eq!(site.lines("runs").len(), 4);
+    for id in ["large", "huge"] {
+        site.fails(&format!("hactl work-set wait w {id}"), 1, "its result cannot be stored");
+    }
+    assert_eq!(
+        [site.ok("hactl work-set wait w spaced"), site.ok("hactl work-set wait w log")],
+        ["[1]\n", "null\n"]
     );
+}
+
+fn an_interrupted_command_says_how_far_it_has_come(site: &Site) {
+    site.write("lines", "{\"id\": 1}\n{\"id\": 2}\n{\"id\": 1}\n");
+    site.ok("mkfifo pipe");
+    let _writer = site.start("writer", "sh -c 'exec >pipe; cat lines; exec sleep 600'");
+    let mut adder = site.start("adder", "sh -c 'exec hactl work-set add w <pipe'");
+    site.wait("the items", || site.run("hactl work-set show w 2").status.success());
+    adder.signal(Signal::TERM);
+    assert!(!adder.status(site).success());
+    site.wait_for_text("adder.log", "interrupted after 2 new items and 1 known ones");
 }

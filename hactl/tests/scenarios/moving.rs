@@ -16,6 +16,7 @@ crate::scenarios! {
     the_commands_of_a_worker_and_of_an_operator_work_on_a_retired_source on EACH_STORE,
     a_backup_is_checked_and_restored_in_each_form on FILE,
     an_export_destroys_no_other_file on FILE,
+    an_export_keeps_the_backup_of_another_namespace on FILE,
     a_source_reopens_only_with_a_token_base_and_names_its_target on ETCD,
     every_recipe_travels_through_six_stores_and_back on FILE,
 }
@@ -233,4 +234,17 @@ fn every_recipe_travels_through_six_stores_and_back(site: &Site) {
     };
     let route = Vec::from_iter([site].into_iter().chain(&sites).chain([site]).map(connect));
     testbed::run(judge_journey(&Vec::from_iter(route.iter().map(|it| it as Connect<'_>))));
+}
+
+fn an_export_keeps_the_backup_of_another_namespace(site: &Site) {
+    site.ok("hactl work-set add mails order-17");
+    site.ok("hactl export backup");
+    site.ok("hactl export backup");
+    let emptied = format!("hactl --url {}", file(site, "emptied.db"));
+    site.ok(&format!("{emptied} run --lock l -- true"));
+    for flags in ["", "--retire"] {
+        site.fails(&format!("{emptied} export backup {flags}"), 1, "move the file away");
+    }
+    assert!(site.read("backup").contains("order-17"));
+    site.ok(&format!("{emptied} export new"));
 }

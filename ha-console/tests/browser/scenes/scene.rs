@@ -147,7 +147,7 @@ impl Scene {
         let backend = setup.store.unwrap_or_else(|| "memory".into());
         let store = tokio::task::spawn_blocking(move || Store::start(&backend)).await??;
         let observer = builder(&store, CONSOLE)?.observer().connect().await?;
-        let mut console = Console::new(observer.clone());
+        let mut console = Console::new(observer.clone()).public();
         if let Some(token) = &setup.token {
             console = console.allow_changes(Login::new(token)?);
         }

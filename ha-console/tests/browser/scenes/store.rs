@@ -47,7 +47,7 @@ impl Store {
                 (postgres.url(), Box::new(postgres))
             }
             "redis" => {
-                let redis = Redis::builder().without_persistence().start().map_err(missing)?;
+                let redis = Redis::builder().start().map_err(missing)?;
                 (format!("redis://{}?first_use=grant", redis.server(0).address()), Box::new(redis))
             }
             "zk" => {

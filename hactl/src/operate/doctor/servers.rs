@@ -14,13 +14,15 @@ pub(super) async fn risks(operator: &Operator) -> Vec<Result<Passed>> {
     };
     let findings = report.problems.into_iter().filter_map(|problem| match problem.cause {
         Cause::ManualFailover => Some(Ok(Passed::Warning(problem.to_string()))),
-        Cause::UnsafeStore | Cause::ShortHold => Some(Err(Failure::new(failure::Cause::Denied, problem))),
+        Cause::UnsafeStore | Cause::ShortHold | Cause::Exposed => {
+            Some(Err(Failure::new(failure::Cause::Denied, problem)))
+        }
         _ => None,
     });
     findings.collect()
 }
 
-/// The visible settings under which the storage of a server grows until it is full, or loses commits.
+/// The visible settings under which the storage of a server grows until it is full, or refuses commits.
 pub(super) async fn storage_warnings(operator: &Operator) -> Vec<String> {
     let Ok((_, url)) = operator.settings.config.clone().into_builder() else { return Vec::new() };
     #[cfg(feature = "etcd")]

@@ -4,7 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha::spi::{Backend, Key, Name, Session, SessionRequest, Txn, WatchEvent, WatchStream, WatchTarget};
+use ha::spi::{
+    Backend, Key, Name, RiskKind, Session, SessionRequest, Txn, WatchEvent, WatchStream, WatchTarget,
+};
 use ha::{Error, ErrorKind};
 use tokio::sync::oneshot;
 
@@ -54,6 +56,7 @@ impl Trial {
         let renewed = self.in_session(|session| async move { session.renew().await.map(drop) }).await?;
         let watched = self.in_session(|session| self.watch(session)).await?;
         let other = self.open().await?;
+        let risks = self.in_time(other.risks()).await.unwrap_or_default();
         let id = other.id();
         let ended = self.in_session(|session| async move { session.end(id).await }).await;
         drop(self.in_time(other.close()).await);
@@ -62,11 +65,18 @@ impl Trial {
             Err(failure) => Err(Failure::new(failure.cause, format_args!("{failure}; {advice}"))),
         };
         let takeover = judge(ended?, "one session has ended another", TAKEOVER_ADVICE);
-        Ok(vec![
+        // `status` reports these only once the namespace has such data.
+        let loss =
+            risks.into_iter().filter(|risk| matches!(risk.kind, RiskKind::Volatile | RiskKind::Unreplicated));
+        let findings = vec![
             ("renewal", judge(renewed, "a session was renewed", RENEWAL_ADVICE)),
             ("watch", judge(watched, "a watch has reported a change", WATCH_ADVICE)),
             ("takeover", takeover.or_else(|failure| Ok(Passed::Warning(failure.to_string())))),
-        ])
+        ];
+        Ok(findings
+            .into_iter()
+            .chain(loss.map(|risk| ("durability", Ok(Passed::Warning(risk.message)))))
+            .collect())
     }
 
     /// The outer error says that there was no session.

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use flate2::bufread::MultiGzDecoder;
 use ha::StoreUrl;
 use ha::config::Scheme;
+use ha::moving::{ExportInfo, check_export};
 
 use crate::failure::{Cause, Failure, Result};
 
@@ -62,6 +63,20 @@ impl Destination {
                     path.display()
                 ),
             )),
+        }
+    }
+
+    /// Describes the whole export that has the name of this one, if there is one.
+    pub(super) fn replaced_export(&self) -> Result<Option<ExportInfo>> {
+        let Kind::Partial { whole, .. } = &self.kind else { return Ok(None) };
+        if !whole.exists() {
+            return Ok(None);
+        }
+        match check_export(open(whole)?) {
+            Ok(export) => Ok(Some(export)),
+            // No import would accept it.
+            Err(error) if error.kind() == ha::ErrorKind::Corrupt => Ok(None),
+            Err(error) => Err(Failure::from(error).at(format_args!("cannot replace {}", whole.display()))),
         }
     }
 

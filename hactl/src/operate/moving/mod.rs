@@ -29,7 +29,7 @@ pub(crate) enum Command {
     Move(Move),
     /// Writes a backup of the namespace to a file, while its nodes keep working
     Export {
-        /// The file to create or replace, or - for standard output
+        /// The file to create, or - for standard output; an export of the same namespace is replaced
         file: PathBuf,
         /// First closes the namespace for good and waits for its nodes, as a move does
         #[arg(long)]
@@ -81,6 +81,9 @@ pub(crate) struct Move {
     /// With --reopen: a number above every token that the other store has issued
     #[arg(long, value_name = "BASE", conflicts_with = "to")]
     token_base: Option<u64>,
+    /// With --reopen: ends an `import --replace` that has begun to delete, and leaves the namespace empty
+    #[arg(long, conflicts_with = "to")]
+    discard_data: bool,
 }
 
 impl Command {
@@ -99,10 +102,14 @@ impl Command {
         let store = endpoint(settings.config.clone())?;
         let as_json = settings.flags.json;
         match self {
+            Self::Move(options) if options.discard_data => {
+                options.run(&mover.discarding_data(), &store, as_json).await
+            }
             Self::Move(options) => options.run(&mover, &store, as_json).await,
             Self::Export { file, retire } => {
                 let destination = Destination::create(&file, settings.config.url.as_ref())?;
                 let is_standard_output = destination.is_standard_output();
+                let mover = destination.replaced_export()?.into_iter().fold(mover, Mover::replacing);
                 let summary = export(&mover, &store, destination, retire).await?;
                 if is_standard_output { Ok(()) } else { show(as_json, "exported", &summary) }
             }

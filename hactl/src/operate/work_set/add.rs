@@ -1,5 +1,6 @@
 //! `hactl work-set add`.
 
+use std::cell::Cell;
 use std::io::{BufRead, Read};
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use tokio::sync::mpsc;
 use super::{PAGE, Set};
 use crate::failure::{Cause, Failure, Result};
 use crate::operate::json_text::{self, JsonText};
-use crate::operate::{Operator, read_input};
+use crate::operate::{Operator, halfway, read_input};
 use crate::settings::duration;
 
 /// How long a line waits to be batched with others. An open pipe may stay idle for hours.
@@ -115,16 +116,20 @@ impl Add {
     }
 
     async fn add_all(&self, operator: &Operator, work: &WorkSet<JsonText>, mut lines: Lines) -> Result<()> {
-        let (mut new, mut known) = (0, 0);
-        while let Some(page) = next_page(&mut lines).await {
-            let page = page.into_iter().map(|line| line.map(|line| self.item(line)));
-            let page: Vec<_> = page.collect::<Result<_>>().map_err(self.stopped(new, "new"))?;
-            for added in
-                operator.settings.write(work.add_all(page)).await.map_err(self.stopped(new, "new"))?
-            {
-                *(if added.is_new() { &mut new } else { &mut known }) += 1;
+        let (new, known) = (Cell::new(0), Cell::new(0));
+        let steps = async {
+            while let Some(page) = next_page(&mut lines).await {
+                let page: Vec<_> =
+                    page.into_iter().map(|line| Ok(self.item(line?))).collect::<Result<_>>()?;
+                let added = operator.settings.write(work.add_all(page)).await?;
+                let fresh = added.iter().filter(|added| added.is_new()).count();
+                new.set(new.get() + fresh);
+                known.set(known.get() + added.len() - fresh);
             }
-        }
+            Ok(())
+        };
+        self.report(steps, || format!("{} new items and {} known ones", new.get(), known.get())).await?;
+        let (new, known) = (new.get(), known.get());
         operator.show(json!({ "new": new, "known": known }), format_args!("{new} new, {known} known"))
     }
 
@@ -135,15 +140,20 @@ impl Add {
         work: &WorkSet<JsonText>,
         mut lines: Lines,
     ) -> Result<()> {
-        let (mut new, mut replaced, mut running) = (0, 0, 0);
-        while let Some(line) = lines.recv().await {
-            let found = async { operator.settings.write(work.replace(self.item(line?))).await }.await;
-            match found.map_err(self.stopped(new + replaced, "stored"))? {
-                Replaced::Added => new += 1,
-                Replaced::Running => running += 1,
-                _ => replaced += 1,
+        let counts: [Cell<usize>; 3] = Default::default();
+        let [new, replaced, running] = &counts;
+        let steps = async {
+            while let Some(line) = lines.recv().await {
+                count(match operator.settings.write(work.replace(self.item(line?))).await? {
+                    Replaced::Added => new,
+                    Replaced::Running => running,
+                    _ => replaced,
+                });
             }
-        }
+            Ok(())
+        };
+        self.report(steps, || format!("{} stored items", new.get() + replaced.get())).await?;
+        let [new, replaced, running] = counts.map(Cell::into_inner);
         operator.show(
             json!({ "new": new, "replaced": replaced, "running": running }),
             format_args!("{new} new, {replaced} replaced, {running} running"),
@@ -155,12 +165,9 @@ impl Add {
         Ok(())
     }
 
-    /// For `map_err`: reports how many lines of standard input were processed.
-    fn stopped(&self, count: usize, kind: &str) -> impl FnOnce(Failure) -> Failure {
-        move |failure| match self.id {
-            Some(_) => failure,
-            None => failure.at(format_args!("stopped after {count} {kind} items")),
-        }
+    /// Runs `steps`, and says how far they have come with the lines of standard input.
+    async fn report(&self, steps: impl Future<Output = Result<()>>, done: impl Fn() -> String) -> Result<()> {
+        if self.id.is_some() { Box::pin(steps).await } else { halfway::report(steps, done).await }
     }
 
     fn item(&self, line: Line) -> Item<JsonText> {
@@ -185,6 +192,10 @@ impl Add {
             Failure::usage(format_args!("the payload is not JSON ({error}); add --text to send it as text"))
         })
     }
+}
+
+fn count(counter: &Cell<usize>) {
+    counter.set(counter.get() + 1);
 }
 
 /// Waits for a line, and then briefly for more. Returns `None` at the end of the input.

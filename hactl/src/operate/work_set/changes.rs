@@ -1,5 +1,6 @@
 //! `hactl work-set cancel` and `postpone`.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use ha::work_set::{Cancelled, Postponed, Status};
@@ -7,7 +8,7 @@ use serde_json::json;
 
 use super::{Set, state_of, warn_if_absent};
 use crate::failure::{Cause, Failure, Result};
-use crate::operate::Operator;
+use crate::operate::{Operator, halfway};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Items {
@@ -57,22 +58,26 @@ impl Items {
         change: impl AsyncFn(&str) -> Result<Found>,
     ) -> Result<()> {
         warn_if_absent(&operator.settings, &operator.node, &self.set.set).await;
-        let (mut count, mut unchanged, mut complaints) = (0, Vec::new(), Vec::new());
-        for id in &self.ids {
-            let stopped = |failure: Failure| failure.at(format_args!("stopped after {count} {word} items"));
-            let (state, complaint) = match change(id).await.map_err(stopped)? {
-                Found::Changed => {
-                    count += 1;
-                    continue;
-                }
-                Found::TooLate(status) => {
-                    (Some(state_of(&status)), format!("is already {}", state_of(&status)))
-                }
-                Found::NoSuchItem => (None, format!("is not in {:?}", self.set.set)),
-            };
-            unchanged.push(json!({ "id": id, "state": state }));
-            complaints.push(format!("{id:?} {complaint}"));
-        }
+        let (count, mut unchanged, mut complaints) = (Cell::new(0), Vec::new(), Vec::new());
+        let steps = async {
+            for id in &self.ids {
+                let (state, complaint) = match change(id).await? {
+                    Found::Changed => {
+                        count.set(count.get() + 1);
+                        continue;
+                    }
+                    Found::TooLate(status) => {
+                        (Some(state_of(&status)), format!("is already {}", state_of(&status)))
+                    }
+                    Found::NoSuchItem => (None, format!("is not in {:?}", self.set.set)),
+                };
+                unchanged.push(json!({ "id": id, "state": state }));
+                complaints.push(format!("{id:?} {complaint}"));
+            }
+            Ok(())
+        };
+        halfway::report(steps, || format!("{} {word} items", count.get())).await?;
+        let count = count.get();
         operator.show(json!({ word: count, "unchanged": unchanged }), format_args!("{count} {word}"))?;
         if complaints.is_empty() {
             return Ok(());

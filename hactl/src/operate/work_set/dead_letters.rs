@@ -9,7 +9,7 @@ use serde_json::json;
 use super::{Set, warn_if_absent};
 use crate::capture::without_colours;
 use crate::failure::{Cause, Failure, Result};
-use crate::operate::Operator;
+use crate::operate::{Operator, halfway};
 use crate::output::{self, Table, or_none};
 use crate::settings::duration;
 
@@ -113,9 +113,10 @@ impl Removal {
         }
         set.find(operator).await?;
         let work = set.open(operator)?;
-        let count = operator
-            .at_length(work.remove_done(filter.older_than.unwrap_or_default()), Cause::Unknown)
-            .await?;
+        let removal =
+            operator.at_length(work.remove_done(filter.older_than.unwrap_or_default()), Cause::Unknown);
+        let count =
+            halfway::report(removal, || format!("{} removed items", work.redriven_or_removed())).await?;
         operator.show(json!({ "removed": count }), format_args!("{count} removed"))
     }
 }
@@ -134,8 +135,9 @@ impl Choice {
                 (false, false) => work.remove(ids).await.map(count),
             }
         };
-        let count = operator.at_length(change, Cause::Unknown).await?;
         let word = if redrives { "redriven" } else { "removed" };
+        let done = || format!("{} {word} items", work.redriven_or_removed());
+        let count = halfway::report(operator.at_length(change, Cause::Unknown), done).await?;
         operator.show(json!({ word: count }), format_args!("{count} {word}"))?;
         let missed = (self.ids.len() as u64).saturating_sub(count);
         if missed > 0 {

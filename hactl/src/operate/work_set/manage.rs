@@ -9,8 +9,8 @@ use serde_json::json;
 
 use super::{Set, not_there, warn_if_absent};
 use crate::failure::{Cause, Failure, Result};
-use crate::operate::Operator;
 use crate::operate::json_text::JsonText;
+use crate::operate::{Operator, halfway};
 use crate::output::{self, Table};
 use crate::settings::{Settings, duration};
 
@@ -145,11 +145,15 @@ impl Delete {
         let work = self.set.open(operator)?;
         let deletion =
             async { if self.with_items { work.delete_with_items().await } else { work.delete().await } };
-        let existed = tokio::select! {
-            biased;
-            deleted = Box::pin(deletion) => deleted.map_err(explain)?,
-            failure = stalled(operator, &work) => return Err(failure),
+        let deletion = async {
+            tokio::select! {
+                biased;
+                deleted = Box::pin(deletion) => deleted.map_err(explain),
+                failure = stalled(operator, &work) => Err(failure),
+            }
         };
+        let existed =
+            halfway::report(deletion, || format!("{} removed items", work.redriven_or_removed())).await?;
         if !existed {
             return Err(not_there(&operator.node, &self.set.set));
         }
