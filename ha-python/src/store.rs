@@ -143,8 +143,9 @@ impl Transaction {
     }
 
     /// Answers the keys that were in conflict, and whether the fence was among them; or `None`.
-    fn commit(&self, node: &Node, fence: Option<&str>) -> Result<Operation> {
+    fn commit(&self, node: &Node, fence: Option<&str>, is_restorable: bool) -> Result<Operation> {
         let store = node.get()?.store();
+        let store = if is_restorable { store.restorable() } else { store };
         let (mut txn, mut fenced) = (lock(&self.0).clone(), Txn::new());
         if let Some(text) = fence {
             let fence: Fence = text.parse()?;

@@ -117,7 +117,7 @@ def _until_listening(port: int, process: subprocess.Popen[bytes], log: Path) -> 
 
 
 def _redis(port: int, _: Path) -> tuple[str, list[str]]:
-    options = ["--bind", "127.0.0.1", "--port", str(port), "--save", ""]
+    options = ["--bind", "127.0.0.1", "--port", str(port), "--save", "", "--appendonly", "yes"]
     return f"redis://127.0.0.1:{port}?first_use=grant", options
 
 
@@ -174,7 +174,7 @@ def _mariadb(wrapper: Path, port: int, folder: Path) -> tuple[str, list[str]]:
     """Returns the URL and the command. The server checks no privileges, so it needs no accounts."""
     (folder / "data").mkdir()
     command = [str(wrapper), "--no-defaults", f"--datadir={folder}/data", "--user=root"]
-    command += ["--innodb-log-file-size=16M", "--innodb-flush-log-at-trx-commit=0"]
+    command += ["--innodb-log-file-size=16M"]
     tables = wrapper.parent / "../packages/mariadbd/usr/share/mysql/mysql_system_tables.sql"
     script = b"create database app;\ncreate database mysql;\nuse mysql;\n" + tables.read_bytes()
     subprocess.run([*command, "--bootstrap"], input=script, check=True, capture_output=True)

@@ -34,8 +34,9 @@ class Entry(Generic[T]):
 class Transaction(Handle[M]):
     """Collects writes and conditions, which `commit` applies atomically."""
 
-    def __init__(self, parent: Handle[M]) -> None:
+    def __init__(self, parent: Store[M] | Collection[Any, M]) -> None:
         super().__init__(parent, parent._subject)
+        self._is_restorable = parent._is_restorable
         self._transaction = _native.Transaction()
 
     def create(self, collection: Collection[T, Any], name: str, value: T) -> Self:
@@ -74,7 +75,8 @@ class Transaction(Handle[M]):
     async def _commit(self, fence: Fence | None, timeout: Duration | None = None) -> None:
         text = fence.fence if isinstance(fence, Grant) else fence
         try:
-            conflict = await self._call(self._transaction.commit(self._node, text), timeout)
+            commit = self._transaction.commit(self._node, text, self._is_restorable)
+            conflict = await self._call(commit, timeout)
         except Timeout as error:
             error.maybe_applied = True
             raise
@@ -97,12 +99,13 @@ class Collection(Handle[M], Generic[T, M]):
 
     def __init__(
         self,
-        parent: Handle[M],
+        parent: Store[M],
         name: str,
         encode: Callable[[T], bytes],
         decode: Callable[[bytes], T],
     ) -> None:
         super().__init__(parent, f"collection {name!r}")
+        self._is_restorable: bool = parent._is_restorable
         self._collection = _native.Collection(self._node, name)
         self._encode, self._decode = encode, decode
 
@@ -195,6 +198,18 @@ class Collection(Handle[M], Generic[T, M]):
 
 class Store(Handle[M]):
     """The collections of the service. It suits cursors and settings, and is not a database."""
+
+    _is_restorable = False
+
+    def restorable(self) -> Store[M]:
+        """The same store, for data that its writer restores after a loss, such as a cache.
+
+        Its writes wait for neither a disk nor a replica, and a store that would lose them in a
+        crash takes them.
+        """
+        store = Store(self, self._subject)
+        store._is_restorable = True
+        return store
 
     def __getitem__(self, name: str) -> Collection[bytes, M]:
         """The collection of this name, with bytes as values. It need not exist."""

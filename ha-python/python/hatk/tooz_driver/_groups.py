@@ -40,7 +40,7 @@ class Groups:
 
     def __init__(self, node: Node, member_id: bytes) -> None:
         self._node, self._member_id = node, member_id
-        self._documents = node.store.documents("tooz-groups")
+        self._documents = node.store.restorable().documents("tooz-groups")
         self._memberships: dict[bytes, Membership] = {}
         self._events = node.events()
         self._in_doubt: set[bytes] = set()
