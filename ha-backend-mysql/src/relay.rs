@@ -192,8 +192,8 @@ impl Link {
         }
         let verify = match &self.fingerprint {
             Some(fingerprint) => format!(
-                "verify it with ssl_ca, or pin its certificate with ssl_fingerprint={fingerprint} if \
-                 `openssl x509 -noout -fingerprint -sha256 -in server-cert.pem` shows that on the server"
+                "pin its certificate with ssl_fingerprint={fingerprint} if `openssl x509 -noout -fingerprint \
+                 -sha256 -in server-cert.pem` shows that on the server, or verify it with ssl_ca"
             ),
             None => "turn its TLS on, and verify it with ssl_ca or ssl_fingerprint".to_owned(),
         };

@@ -44,7 +44,7 @@ pub(crate) struct Tls {
     mode: Mode,
     /// Whether the URL says what it wants.
     is_chosen: bool,
-    /// The SHA-256 digests of the certificates that a server may have, in hexadecimal; empty for any.
+    /// The [`fingerprint`]s of the certificates that a server may have; empty for any.
     pins: Vec<String>,
     authority: Option<PathBuf>,
     /// The name in the server's certificate, if it is not that of the host.
@@ -140,18 +140,22 @@ impl Tls {
     }
 }
 
-/// The fingerprint of a certificate in DER, as `ssl_fingerprint` has it.
+/// The fingerprint of a certificate in DER, as OpenSSL prints it.
 pub(crate) fn fingerprint(certificate: &[u8]) -> String {
-    hex::encode(Sha256::digest(certificate))
+    with_colons(&Sha256::digest(certificate))
 }
 
-/// Reads `ssl_fingerprint`, also in the form that OpenSSL prints.
+fn with_colons(digest: &[u8]) -> String {
+    Vec::from_iter(digest.iter().map(|byte| format!("{byte:02X}"))).join(":")
+}
+
+/// Reads `ssl_fingerprint`, with or without colons.
 fn pins(options: UrlOptions<'_>) -> Result<Vec<String>, Error> {
     let pin = |text: &str| {
         let digest = hex::decode(text.trim().replace(':', "")).ok().filter(|digest| digest.len() == 32);
         let reason =
             "it is the SHA-256 digest of a certificate in hexadecimal, or several with commas between them";
-        digest.map(hex::encode).ok_or_else(|| options.refuse("ssl_fingerprint", reason))
+        digest.as_deref().map(with_colons).ok_or_else(|| options.refuse("ssl_fingerprint", reason))
     };
     options.text("ssl_fingerprint").into_iter().flat_map(|text| text.split(',')).map(pin).collect()
 }

@@ -168,8 +168,8 @@ impl SessionInner {
         } else if counted(&info, "aof_enabled") == Some(0) {
             let message = format!(
                 "a crash of {address} would lose items, the records of jobs and shared values, because it has \
-                 neither an append-only file nor a replica; set `appendonly yes` there, or accept that with \
-                 durability=none in the url"
+                 neither an append-only file nor a replica; set `appendonly yes` there, start a replica, or accept \
+                 that with durability=none in the url"
             );
             Some(Risk::new(RiskKind::Volatile, message))
         } else if self.config().site.has_failover() && primary.replicas() > 0 {

@@ -53,11 +53,12 @@ export function loginButton() {
   if (!platform.last.allows_changes)
     return h("span.mode", { title: "Changes need --allow-changes" }, "Read-only");
   if (!sessionStorage.getItem(TOKEN)) return h("button", { onclick: () => askForToken() }, "Log in");
-  const onclick = () => {
-    sessionStorage.removeItem(TOKEN);
-    lookAgain();
-  };
-  return h("button", { onclick }, "Log out");
+  return h("button", { onclick: logOut }, "Log out");
+}
+
+function logOut() {
+  sessionStorage.removeItem(TOKEN);
+  lookAgain();
 }
 
 /**

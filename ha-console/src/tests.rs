@@ -291,7 +291,7 @@ async fn a_token_that_javascript_would_round_is_a_string() {
     site.node("raiser").await.raise_token_base(1 << 60).await.unwrap();
     let (a, observer) =
         (site.node("a").await, builder(&site.store, "late").observer().connect().await.unwrap());
-    let site = Site { router: Console::new(observer).into_router(), ..site };
+    let site = Site { router: Console::new(observer).public().into_router(), ..site };
     let held = a.mutex("l").unwrap().acquire().await.unwrap();
     let mut page = site.open().await;
     page.until(|page| page.things["lock"]["l"].is_object()).await;

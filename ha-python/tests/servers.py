@@ -118,7 +118,8 @@ def _until_listening(port: int, process: subprocess.Popen[bytes], log: Path) -> 
 
 def _redis(port: int, _: Path) -> tuple[str, list[str]]:
     options = ["--bind", "127.0.0.1", "--port", str(port), "--save", "", "--appendonly", "yes"]
-    return f"redis://127.0.0.1:{port}?first_use=grant", options
+    # The tests mix ttls of up to a minute.
+    return f"redis://127.0.0.1:{port}?first_use=grant&hold=60s", options
 
 
 def _etcd(port: int, _: Path) -> tuple[str, list[str]]:

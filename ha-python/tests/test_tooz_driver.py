@@ -151,11 +151,12 @@ def test_a_slow_store_does_not_make_a_free_lock_look_taken(redis, start):
 def test_an_idle_member_brings_its_group_back_after_an_empty_restart(tmp_path, server_of):
     server_of("redis")
     with servers.start("redis", tmp_path) as server:
-        member = coordination.get_coordinator(f"ha+{server.url}", b"member", ttl=2)
+        url = f"ha+{server.url}".removesuffix("&hold=60s")
+        member = coordination.get_coordinator(url, b"member", ttl=2)
         member.start()
         ring = member.join_partitioned_group(b"pollers")
     with servers.start("redis", tmp_path, port=server.port):
-        reader = coordination.get_coordinator(f"ha+{server.url}", b"reader")
+        reader = coordination.get_coordinator(url, b"reader")
         reader.start()
         until(lambda: reader.get_groups().get() and reader.get_members(b"pollers").get())
         assert reader.get_member_capabilities(b"pollers", b"member").get() == {"weight": 1}

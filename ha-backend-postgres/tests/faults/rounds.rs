@@ -40,6 +40,7 @@ struct Sites {
 type Terms = Arc<Mutex<[Option<Grant>; 3]>>;
 
 /// Plays so many rounds. Fails if two lead, or if none does while a primary has its majority.
+#[expect(clippy::print_stdout, reason = "a failure needs the rounds before it")]
 pub(crate) async fn play(seed: u64, rounds: usize) {
     let members = three().await;
     let ways = [(); 3].map(|()| members.each_ref().map(|it| Proxy::start(it.server.address())));

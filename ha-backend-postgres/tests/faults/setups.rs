@@ -265,7 +265,7 @@ async fn a_step_of_the_clock_gives_no_second_holder() {
 }
 
 async fn a_server_that_does_not_flush_takes_no_items() {
-    let server = crate::site::start(&["fsync = off"]);
+    let server = start(&["fsync = off"]);
     let add = async |url: &str, name| {
         node(url, name, TTL).await.work_set::<u8>("items").unwrap().add("a", &1).await
     };

@@ -74,7 +74,8 @@ async fn each_sslmode_encrypts_and_verifies_as_in_libpq() {
         ("secure", named, "allow", "", Ok(true)),
         ("app", named, "prefer", "", Ok(true)),
         ("plain", named, "prefer", "", Ok(false)),
-        ("app", named, "prefer", theirs, Ok(false)),
+        // Here libpq would go on in plain text.
+        ("app", named, "prefer", theirs, untrusted),
         ("app", other_name, "require", "", Ok(true)),
         ("plain", named, "require", "", no_entry),
         ("app", named, "require", theirs, untrusted),

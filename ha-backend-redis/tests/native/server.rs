@@ -273,7 +273,7 @@ async fn a_server_that_was_a_replica_between_two_requests_is_another_history_and
 
 async fn an_observer_that_came_first_makes_nobody_wait_longer_than_the_longest_ttl() {
     let redis = need(Redis::builder().start());
-    let backend = RedisBackend::new(config(&redis).trust_first_use());
+    let backend = RedisBackend::new(config(&redis).trust_first_use().recovery_hold(TTL));
     let runtime = Arc::new(TokioRuntime::current().unwrap());
     let name = |text| Name::parse(text).unwrap();
     let request = SessionRequest::observer(name("native"), name("observer"), runtime.clone());

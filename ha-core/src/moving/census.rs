@@ -6,9 +6,10 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use super::Summary;
 use super::read::Batch;
 use crate::names::{Collection, Key, Name};
-use crate::rate;
+use crate::session::Kind;
 use crate::spi::StoreCondition;
 use crate::stored::Content;
+use crate::{rate, store};
 
 /// Sizes are counted in steps of this many bytes.
 const SIZE_STEP: u64 = 8;
@@ -22,6 +23,8 @@ pub(super) struct Census {
     sizes: BTreeMap<u64, u64>,
     /// The sum of the hashes of the entries, which does not depend on their order.
     pub(super) digest: u64,
+    /// Whether it has items, records of jobs or shared values.
+    pub(super) has_lasting: bool,
 }
 
 impl Census {
@@ -39,6 +42,11 @@ impl Census {
                 self.largest = Some((value.len(), collection.key(name.clone())));
             }
         }
+        let kind = collection.segments().first().map(Name::as_str);
+        let is_lasting = rule.content == Content::Items
+            || kind == Some(Kind::Job.segment())
+            || kind == Some(store::LAYOUT);
+        self.has_lasting |= is_lasting && !entries.is_empty();
         if rule.content == Content::Items {
             self.summary.items += entries.len() as u64;
         }

@@ -113,7 +113,19 @@ pub(super) async fn of_room(
         let refusal = target.link.refusal(ErrorKind::TooLarge, MOVE_TO);
         obstacles.0.push(refusal.because(format_args!("{key} has {bytes} bytes, and at most {most} fit")));
     }
+    if census.has_lasting {
+        obstacles.note(check_takes_data(target).await)?;
+    }
     obstacles.note(room::check(target, census).await)
+}
+
+/// Fails if the target would refuse such data from a process.
+async fn check_takes_data(target: &Target<'_>) -> Result<(), Error> {
+    let risks = target.link.risks().await?;
+    match risks.into_iter().find(|risk| risk.kind.refuses_data(target.namespace.has_data)) {
+        Some(risk) => Err(target.link.refusal(ErrorKind::Unsupported, MOVE_TO).because(risk.message)),
+        None => Ok(()),
+    }
 }
 
 async fn is_same_store(source: &Source<'_>, target: &Target<'_>) -> Result<bool, Error> {

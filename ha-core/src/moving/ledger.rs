@@ -31,7 +31,7 @@ pub(super) struct Namespace {
     pub(super) token_base: u64,
     pub(super) closed: Option<Closure>,
     pub(super) birth: Option<u64>,
-    has_data: bool,
+    pub(super) has_data: bool,
 }
 
 impl Namespace {

@@ -17,8 +17,8 @@ use crate::names::{Collection, Key, Name};
 use crate::runtime::{Backoff, Runtime, within};
 use crate::spi::{
     Capabilities, ClockReading, CollectionPage, Committed, Creations, Entry, Lineage, Listing, MoveHooks,
-    OpenSession, Order, Outcome, Page, Session, SessionId, SessionRequest, StoreCondition, StoreSnapshot,
-    Txn,
+    OpenSession, Order, Outcome, Page, Risk, Session, SessionId, SessionRequest, StoreCondition,
+    StoreSnapshot, Txn,
 };
 use crate::sync::lock;
 
@@ -246,6 +246,10 @@ impl Link {
 
     pub(super) async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
         self.request(|session| async move { session.condition().await }).await
+    }
+
+    pub(super) async fn risks(&self) -> Result<Vec<Risk>, Error> {
+        self.request(|session| async move { session.risks().await }).await
     }
 
     pub(super) async fn catch_up(&self) -> Result<(), Error> {

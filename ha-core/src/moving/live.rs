@@ -28,8 +28,8 @@ use crate::work_set::layout::follows_items;
 
 /// The first segment of the collections of work-sets. It sorts behind those of all other recipes.
 const WORK: &str = work_set::layout::KIND;
-/// How often the newest items are read before the backup gives up.
-const ROUNDS_MAX: usize = 10_000;
+/// How many pages of the newest items are read before the backup gives up, and ends its pause.
+const PAGES_MAX: usize = 10_000;
 /// How often all work-sets are read in search of a common cut.
 const COMMON_ROUNDS: usize = 50;
 
@@ -277,14 +277,21 @@ impl<'a> Newest<'a> {
         mut note: impl FnMut(&Entry) -> Result<(), Error>,
     ) -> Result<Revision, Error> {
         let limit = self.link.page_size.longest().min(Page::MAX_LIMIT);
-        for _ in 0..ROUNDS_MAX {
+        let mut pages = 0;
+        while pages < PAGES_MAX {
             let is_complete = match &self.creations {
                 Some(creations) => {
+                    pages += 1;
                     let listing = self.link.next_creations(creations, limit).await?;
                     listing.entries().iter().try_for_each(&mut note)?;
                     !listing.has_more()
                 }
-                None => self.read_by_age(limit, &mut note).await?,
+                None => {
+                    let read = self.read_by_age(limit, &mut note).await?;
+                    pages += read;
+                    // Only one page shows one instant.
+                    read == 1
+                }
             };
             if is_complete {
                 return Ok(Revision::new(self.link.revision()));
@@ -293,15 +300,17 @@ impl<'a> Newest<'a> {
         Err(self.too_fast())
     }
 
-    /// Reads all new entries, the youngest first. Returns whether one page, and so one instant, had them.
+    /// Reads all new entries, the youngest first. Returns the number of pages.
     async fn read_by_age(
         &mut self,
         limit: usize,
         note: &mut impl FnMut(&Entry) -> Result<(), Error>,
-    ) -> Result<bool, Error> {
+    ) -> Result<usize, Error> {
         let mut up_to = None;
         let mut youngest = self.covered;
+        let mut pages = 0;
         loop {
+            pages += 1;
             let listing = self.link.list(&self.collection, Order::Newest { up_to }, limit).await?;
             for entry in listing.entries().iter().filter(|entry| entry.created() > self.covered) {
                 youngest = youngest.max(entry.created());
@@ -311,7 +320,7 @@ impl<'a> Newest<'a> {
             let oldest = listing.entries().last().map(Entry::created);
             if !listing.has_more() || oldest <= Some(self.covered) {
                 self.covered = youngest;
-                return Ok(up_to.is_none());
+                return Ok(pages);
             }
             if oldest == up_to {
                 return Err(self.too_fast());

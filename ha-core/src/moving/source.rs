@@ -47,8 +47,8 @@ impl<'a> Source<'a> {
         }
         let name = self.run.mover.namespace.as_str();
         Err(self.unreadable().because(format_args!(
-            "it has no namespace {name:?}; check the url and the namespace, or if it has lost its data during a \
-             move, call the move off"
+            "it has no namespace {name:?}; check the url and the namespace. If it has lost its data, restore a \
+             backup, or during a move, call the move off"
         )))
     }
 

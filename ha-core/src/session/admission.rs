@@ -50,7 +50,7 @@ impl Admission {
         self.has_data.store(has_data, Ordering::Relaxed);
         let Some(risks) = risks else { return };
         self.grants.judge(&risks, RiskKind::refuses_grants);
-        self.data.judge(&risks, |kind| kind.refuses_data() && !(kind == RiskKind::Volatile && has_data));
+        self.data.judge(&risks, |kind| kind.refuses_data(has_data));
     }
 }
 

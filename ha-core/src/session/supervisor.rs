@@ -532,7 +532,7 @@ impl Supervisor {
                 let held = self.initial_hold(&found);
                 self.register(&keepalive.life, Some(found));
                 if let Some(hold) = held {
-                    let advice = self.shared.capabilities().hold_advice;
+                    let advice = Some(self.shared.capabilities().hold_advice).filter(|it| !it.is_empty());
                     log::warn!(
                         ?hold,
                         advice,

@@ -47,8 +47,9 @@ impl RiskKind {
         matches!(self, Self::UnsafeStore | Self::ShortHold | Self::Exposed)
     }
 
-    /// Whether such a process is refused new items, runs of jobs and shared values.
-    pub(crate) fn refuses_data(self) -> bool {
-        matches!(self, Self::Volatile | Self::Exposed)
+    /// Whether such a process is refused new items, runs of jobs and shared values. A namespace that
+    /// `has_data` has taken some while its store was durable.
+    pub(crate) fn refuses_data(self, has_data: bool) -> bool {
+        self == Self::Exposed || (self == Self::Volatile && !has_data)
     }
 }

@@ -88,7 +88,7 @@ collections! {
 }
 
 /// The first segment of all collections of services. No recipe uses it.
-const LAYOUT: &str = "store";
+pub(crate) const LAYOUT: &str = "store";
 
 /// Keeps small data of the service, such as a cursor or a setting. A write can require that a lock
 /// or leadership is still held.

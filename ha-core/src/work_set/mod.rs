@@ -380,7 +380,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
     }
 
     async fn claims(&self, limit: usize, waits: bool) -> Result<Vec<Claim<T>>, Error> {
-        self.refuse_observer("claim items")?;
+        self.refuse_observer("claim items of")?;
         if limit == 0 {
             return Ok(Vec::new());
         }
@@ -422,7 +422,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
         let request = move |caller| Request::SettleAndClaim { endings, want: want(caller) };
         let cancel = |caller| Request::Cancel { caller };
         Box::pin(async move {
-            engine.call_or_cancel("claim items", &engine.callers.claims, request, cancel).await
+            engine.call_or_cancel("claim items of", &engine.callers.claims, request, cancel).await
         })
     }
 }
@@ -759,7 +759,7 @@ async fn claim_tickets(
 ) -> Result<Vec<Ticket>, Error> {
     let request = |caller| Request::Claim(Want { caller, limit, waits, policy });
     let cancel = |caller| Request::Cancel { caller };
-    engine.call_or_cancel("claim items", &engine.callers.claims, request, cancel).await
+    engine.call_or_cancel("claim items of", &engine.callers.claims, request, cancel).await
 }
 
 /// Writes a payload or a result as JSON, and checks its size. Values of one `buffer` share their

@@ -79,7 +79,7 @@ impl<T: DeserializeOwned> Claims<T> {
     }
 
     fn poll_claim(&mut self, cx: &mut Context<'_>) -> Poll<Result<InFlight<T>, Error>> {
-        self.work.refuse_observer("claim items")?;
+        self.work.refuse_observer("claim items of")?;
         let Futures { in_flight, claiming, polls, waiting } =
             self.futures.get_mut().unwrap_or_else(PoisonError::into_inner);
         if polls.is_none() {

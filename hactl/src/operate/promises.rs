@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_is_verified_only_by_tls_with_a_name_that_the_url_gives() {
+    fn a_server_is_verified_only_by_tls_or_a_socket() {
         for (url, met) in [
             ("etcd://h", false),
             ("etcds://h", true),
@@ -265,9 +265,9 @@ mod tests {
             ("rediss://h", true),
             ("redis+unix:///socket", true),
             ("redis+cluster://h", false),
-            ("rediss+cluster://h", false),
+            ("rediss+cluster://h", true),
             ("rediss+cluster://h?domain=d", true),
-            ("rediss+sentinel://h/main", false),
+            ("rediss+sentinel://h/main", true),
             ("rediss+sentinel://h/main?ca=/ca", true),
         ] {
             assert_eq!(verified_server(&url.parse().unwrap(), Servers::default()).met, Some(met), "{url}");

@@ -106,7 +106,10 @@ impl Check<'_> {
         loop {
             if let Some(complaint) = complaint {
                 let (check, failure) = (Visible(self.line.name()), self.show(complaint));
-                tracing::warn!("the check `{check}` fails ({failure}), so this node does not serve");
+                let name = self.unit.name();
+                tracing::warn!(
+                    "the check `{check}` of {name:?} fails ({failure}), so this node does not serve"
+                );
                 systemd::status(format_args!("the check fails: {failure}"));
                 fail(&failure);
                 succeeds(false);

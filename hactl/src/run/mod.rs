@@ -343,7 +343,7 @@ impl Unit<'_> {
         ))
     }
 
-    /// Waits for up to a ttl while the store holds grants back. On Redis the first session after a restart
+    /// Waits for up to a default hold while the store holds grants back. On Redis the first session after a restart
     /// begins that hold, so a nightly `--try` would otherwise fail however much later it comes.
     async fn wait_out_hold(&self, node: &Coordinator) {
         // There `acquire` catches up.
@@ -351,7 +351,8 @@ impl Unit<'_> {
             return;
         }
         tracing::warn!("{:?} waits: {HELD_BACK}", self.name());
-        let give_up = clock::now() + node.granted_ttl().unwrap_or_default() + Duration::from_secs(2);
+        let hold = node.granted_ttl().unwrap_or_default().max(ha::backend::least_hold(Duration::ZERO));
+        let give_up = clock::now() + hold + Duration::from_secs(2);
         while node.health().recovering && clock::now() < give_up {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

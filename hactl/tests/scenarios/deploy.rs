@@ -182,7 +182,7 @@ fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Si
     site.write("no-check", "");
     let _a = site.start("a", "hactl --require processes serve");
     site.wait("the timers", || count(site, "timersengine") == (1, 1));
-    site.wait_for_text("a.log", "probe check");
+    site.wait_for_text("a.log", "of \"sensors\" fails");
     assert_eq!(count(site, "sensorcontainer"), (0, 0), "a host without the packs takes no sensors");
     fs::remove_file(site.path("no-check")).unwrap();
     site.ok("hactl --require processes rollout publish packs v1");

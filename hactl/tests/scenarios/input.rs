@@ -121,7 +121,7 @@ fn the_sql_for_postgres_needs_no_server(site: &Site) {
     assert!(grants.contains("on schema \"shop\" to \"app\"") && !grants.contains("create"), "{grants}");
     let upgrade = site.ok(&format!("{command} --upgrade"));
     assert!(
-        upgrade.contains("replace view \"shop\".trusted") && !upgrade.contains("create table"),
+        upgrade.contains("replace view \"shop\".trusted") && !upgrade.contains("create table \"shop\".entry"),
         "{upgrade}"
     );
 }

@@ -247,4 +247,8 @@ fn an_export_keeps_the_backup_of_another_namespace(site: &Site) {
     }
     assert!(site.read("backup").contains("order-17"));
     site.ok(&format!("{emptied} export new"));
+    site.write("notes", "my notes");
+    site.fails("hactl export notes", 2, "no whole export");
+    site.write("empty", "");
+    site.ok("hactl export empty");
 }

@@ -18,15 +18,14 @@ fn doctor_says_which_promises_the_store_meets(site: &Site) {
     };
     match site.store {
         Store::File => expect("", json!([true, true])),
-        // The tests run etcd 3.4.23 and ZooKeeper 3.8.
-        Store::Etcd | Store::ZooKeeper => expect("", json!([false, false])),
+        Store::Etcd | Store::ZooKeeper => expect("", json!([true, false])),
         Store::Redis => {
             expect("?first_use=grant", json!([false, false]));
             expect("?acks=0", json!([false, false]));
             expect("", json!([true, false]));
         }
         Store::Postgres | Store::Mysql => {
-            expect("", json!([false, false]));
+            expect("", json!([true, false]));
             expect("?failover=none", json!([true, false]));
         }
     }

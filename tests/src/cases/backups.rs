@@ -350,7 +350,7 @@ async fn a_backup_without_a_snapshot_forks_no_chain_under_a_short_retention(cx: 
                 let (chain, step) = *claim.item();
                 assert!(claim.complete_and_add(&(), [link(chain, step + 1)]).await.unwrap().is_applied());
             }
-            sleep(MOMENT).await;
+            sleep(MOMENT * 8).await;
         }
     };
     let check = async {

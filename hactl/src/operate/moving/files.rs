@@ -66,18 +66,18 @@ impl Destination {
         }
     }
 
-    /// Describes the whole export that has the name of this one, if there is one.
+    /// Describes the export that this one would replace. Fails for any other file that is not empty.
     pub(super) fn replaced_export(&self) -> Result<Option<ExportInfo>> {
         let Kind::Partial { whole, .. } = &self.kind else { return Ok(None) };
-        if !whole.exists() {
+        if !fs::metadata(whole).is_ok_and(|file| file.len() > 0) {
             return Ok(None);
         }
-        match check_export(open(whole)?) {
-            Ok(export) => Ok(Some(export)),
-            // No import would accept it.
-            Err(error) if error.kind() == ha::ErrorKind::Corrupt => Ok(None),
-            Err(error) => Err(Failure::from(error).at(format_args!("cannot replace {}", whole.display()))),
-        }
+        check_export(open(whole)?).map(Some).map_err(|error| {
+            let (name, reason) = (whole.display(), error.reason());
+            Failure::usage(format_args!(
+                "cannot replace {name}, which is no whole export: {reason}; move the file away, or name another"
+            ))
+        })
     }
 
     pub(super) fn file(&self) -> &File {

@@ -256,10 +256,10 @@ impl Claimer {
     pub(crate) fn answer_if_barred(&mut self, core: &Core, out: &mut Outputs) {
         if core.session.is_down() {
             let reason = "there is no session now; one is being opened, try again later";
-            self.refuse_non_blocking(&core.error("claim items", ErrorKind::Unavailable, reason), out);
+            self.refuse_non_blocking(&core.error("claim items of", ErrorKind::Unavailable, reason), out);
         } else if let Some(until) = core.session.hold_until() {
             let reason = "the store may have lost grants and holds back new ones; try again later";
-            let error = core.error("claim items", ErrorKind::Recovering, reason).with_until(until);
+            let error = core.error("claim items of", ErrorKind::Recovering, reason).with_until(until);
             self.refuse_non_blocking(&error, out);
         } else if core.restraint == Restraint::Stopped {
             // The node is drained, or the work-set is paused.

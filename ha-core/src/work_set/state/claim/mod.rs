@@ -62,7 +62,7 @@ impl Claiming {
 
     pub(super) fn refuse_if_shutting_down(&mut self, core: &Core, out: &mut Outputs) {
         if core.is_shutting_down() {
-            self.claimer.refuse_all(&closed("claim items", core.name.as_str()), out);
+            self.claimer.refuse_all(&closed("claim items of", core.name.as_str()), out);
         }
     }
 
