@@ -54,6 +54,8 @@ pub(super) struct FencedOwner {
     /// Those of them whose next step is a creation, and those whose next step is to read their key.
     to_create: BTreeSet<Id>,
     to_read: BTreeSet<Id>,
+    /// The marks that wait for the creations before them, so that the service gets its partitions in order.
+    created: BTreeMap<Id, Stamp>,
     /// The marks of the grants that the service has.
     held: BTreeMap<Id, Stamp>,
     to_delete: VecDeque<Garbage>,
@@ -115,12 +117,13 @@ impl Machine for FencedOwner {
             input => {
                 match input {
                     Input::SessionDown => self.on_session_down(),
-                    Input::Rollback { .. } => self.begin_scan(),
+                    Input::Rollback { .. } => self.on_rollback(),
                     _ => {}
                 }
                 self.step_owner(input, context, out);
             }
         }
+        self.start_created(out);
         while let Some(request) = self.to_owner.pop_front() {
             self.step_owner(Input::Request(request), context, out);
         }
@@ -161,6 +164,7 @@ impl FencedOwner {
             starting: BTreeMap::new(),
             to_create: BTreeSet::new(),
             to_read: BTreeSet::new(),
+            created: BTreeMap::new(),
             held: BTreeMap::new(),
             to_delete: VecDeque::new(),
             forgotten: BTreeSet::new(),
@@ -235,10 +239,16 @@ impl FencedOwner {
         }
         self.on_deleted(deleted);
         self.pending.clear();
+        self.created.clear();
         self.held.clear();
         self.to_create.clear();
         self.to_read.clear();
         self.scan = None;
+    }
+
+    fn on_rollback(&mut self) {
+        self.to_read.extend(std::mem::take(&mut self.created).into_keys());
+        self.begin_scan();
     }
 
     // Requests ------------------------------------------------------------------------------------
@@ -319,7 +329,7 @@ impl FencedOwner {
         match (self.pending.take(tag ^ OWN_TAG), outcome) {
             (Some(Purpose::Create(id, _)), Ok(Outcome::Committed(committed))) => {
                 if let Some(mark) = committed.stamps.into_iter().flatten().next() {
-                    self.on_created(id, mark, out);
+                    self.created.insert(id, mark);
                 }
             }
             (Some(Purpose::Create(id, record)), Ok(Outcome::Conflict(it)))
@@ -343,6 +353,17 @@ impl FencedOwner {
                 self.session.back_off_until(now + BACK_OFF);
             }
             _ => {}
+        }
+    }
+
+    fn start_created(&mut self, out: &mut Outputs) {
+        let creations = self.pending.iter().filter_map(|purpose| match purpose {
+            Purpose::Create(id, _) => Some(*id),
+            _ => None,
+        });
+        let later = creations.min().map(|first| self.created.split_off(&first)).unwrap_or_default();
+        for (id, mark) in std::mem::replace(&mut self.created, later) {
+            self.on_created(id, mark, out);
         }
     }
 
