@@ -60,8 +60,10 @@ fn lost_replies() {
             });
         }
         let sessions = opening.join_all().await;
+        // On a defective release, each session has a witness.
+        let has_witnesses = Operator::new(&etcd).does("get ! --from-key --keys-only").contains("/w/");
         // Their ttl is much longer.
-        wait_for_leases(&etcd, REQUESTS).await;
+        wait_for_leases(&etcd, if has_witnesses { 2 * REQUESTS } else { REQUESTS }).await;
         for (session, _ways) in sessions {
             session.close().await.unwrap();
         }

@@ -298,7 +298,7 @@ fn rotated_digest() {
     site::runtime().block_on(works(&url("OLD")));
     let page = include_str!("../../../docs/stores/zookeeper.md");
     let script =
-        page.split("```sh").find(|block| block.contains("setAcl")).unwrap().split("```").next().unwrap();
+        page.split("```sh").find(|block| block.contains("addauth")).unwrap().split("```").next().unwrap();
     let program = need(Program::find("zookeeper"));
     let shell = format!("{program} org.apache.zookeeper.ZooKeeperMain -server {}", zookeeper.addresses()[0]);
     let output = Command::new("sh")

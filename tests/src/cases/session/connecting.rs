@@ -229,7 +229,7 @@ async fn nodes_of_one_namespace_write_its_record_once(cx: Context) {
 async fn a_raised_base_lifts_the_tokens_of_later_sessions(cx: Context) {
     let first = cx.node("first").await;
     let before = first.mutex("deploy").unwrap().acquire().await.unwrap();
-    let base = 1_000_000;
+    let base = before.token().as_u64() + 1_000_000;
     assert_eq!(first.raise_token_base(base).await.unwrap(), base);
     assert_eq!(first.raise_token_base(base / 2).await.unwrap(), base, "the base must never go down");
     let token = before.token();
