@@ -69,8 +69,8 @@ fn a_wrong_setting_is_named_with_its_remedy() {
     let server = start(&["log_bin=binlog", "binlog_format=STATEMENT"]);
     let address = server.address();
     run(async {
-        assert_refused(&format!("mysql://app:trustno1@{address}/app"), ErrorKind::Denied, "its password")
-            .await;
+        let wrong = format!("mysql://app:trustno1@{address}/app?ssl_mode=preferred");
+        assert_refused(&wrong, ErrorKind::Denied, "its password").await;
         assert_refused(&format!("mysql://app@{address}/other"), ErrorKind::Denied, "'other'").await;
         assert_refused(&server.url(), ErrorKind::Incompatible, "binlog_format to ROW").await;
         server.sql("set global binlog_format = 'MIXED'");

@@ -128,12 +128,11 @@ impl Sites {
         }
         for site in up.into_iter().filter(|site| *site != chosen) {
             if self.roles[site] != Role::Follows(chosen) && self.draw(4) > 0 {
+                let orphans = self.roles.iter_mut().filter(|it| **it == Role::Follows(site));
+                orphans.for_each(|it| *it = Role::Stranded);
+                self.connect();
                 self.members[site].follow(&self.members[chosen]).await;
                 self.roles[site] = Role::Follows(chosen);
-                self.roles
-                    .iter_mut()
-                    .filter(|it| **it == Role::Follows(site))
-                    .for_each(|it| *it = Role::Stranded);
             }
         }
         self.connect();
@@ -148,8 +147,12 @@ impl Sites {
         let are_joined = |one, other| (self.cut_off == Some(one)) == (self.cut_off == Some(other));
         for (site, ways) in self.ways.iter().enumerate() {
             ways.iter().enumerate().for_each(|(server, way)| set(way, are_joined(site, server)));
-            if let Role::Follows(it) = self.roles[site] {
-                set(&self.members[site].link, are_joined(site, it) && self.roles[it] == Role::Primary);
+            let link = &self.members[site].link;
+            match self.roles[site] {
+                Role::Follows(it) => set(link, are_joined(site, it) && self.roles[it] == Role::Primary),
+                // It would fetch the history of another timeline with the number of its own, and exit.
+                Role::Stranded => set(link, false),
+                Role::Primary => {}
             }
         }
     }

@@ -30,7 +30,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("durability":
 /// Shorter than the default, because each failover is followed by a hold.
 const TTL: Duration = Duration::from_secs(4);
 
-/// How often the store is killed. `HA_TEST_KILLS=50` is the full count.
+/// How often the store is killed.
 fn kills() -> u32 {
     std::env::var("HA_TEST_KILLS").map_or(3, |count| count.parse().unwrap())
 }

@@ -430,7 +430,8 @@ async fn an_election_on_one_store_is_converted_and_back(cx: Context) {
         assert_eq!(store.steer().unpair(NAME).await.in_time(), Answer::Done);
     }
     // The watch of the old process may still show the marker.
-    let alone = cx.node("restarted").await.election(NAME).unwrap();
+    let restarted = cx.node("restarted").await;
+    let alone = restarted.election(NAME).unwrap();
     assert_eq!(*stores.lead(&alone).await.predecessor(), Predecessor::Released { node: "new".into() });
 }
 
