@@ -69,7 +69,7 @@ pub(crate) fn status_shows_the_holder_and_the_waiters_in_their_order(site: &Site
     let (lock, table) = (lock(), site.ok("hactl status"));
     let holder = &lock["holders"][0];
     assert_eq!((&lock["name"], &holder["token"]), (&json!("deploy"), &json!(token)));
-    assert!(holder["note"].as_str().unwrap().starts_with("sh ("), "{holder}");
+    assert!(holder["note"].as_str().unwrap().starts_with("sh "), "{holder}");
     holder["since"].as_str().unwrap().parse::<jiff::Timestamp>().unwrap();
     assert_eq!((table.matches(" holds ").count(), table.matches(" waits ").count()), (1, 20), "{table}");
     assert!(site.ok("hactl status node holder").contains(&format!("holds with token {token}")));

@@ -32,6 +32,8 @@ pub(crate) fn each_route_answers_as_it_did(site: &Site) {
 fn check_routes(site: &Site, routes: &str) {
     site.write("token", "0123456789abcdef");
     assert!(routes.matches("\n> ").count() > 2, "requests are missing");
+    // That flag is a step of the changelog.
+    let routes = if site.has_release() { routes.replace(" --public", "") } else { routes.to_owned() };
     for (number, server) in routes.split("\n$ ").skip(1).enumerate() {
         // The name is in the even half, like the operator's.
         let (node, mut exchanges) = (format!("server{number}0"), server.split("\n> "));

@@ -171,6 +171,10 @@ impl Site {
         Self { release: Some((program, half)), ..self }
     }
 
+    pub(crate) fn has_release(&self) -> bool {
+        self.release.is_some()
+    }
+
     pub(crate) fn has_run_both_halves(&self) -> bool {
         self.has_run.iter().all(|has_run| has_run.load(Ordering::Relaxed))
     }
