@@ -181,7 +181,10 @@ fn slow_logins() {
                     // Longer than any other request may take.
                     Fate::Delay(Duration::from_millis(1_200))
                 }
-                // As current releases do without a token.
+                // Current releases answer that only for root.
+                "/etcdserverpb.Maintenance/Status" if call.has_token => {
+                    Fate::Refuse(7, "etcdserver: permission denied")
+                }
                 "/etcdserverpb.Maintenance/Status" => Fate::Refuse(3, "etcdserver: user name is empty"),
                 _ => Fate::Pass,
             })

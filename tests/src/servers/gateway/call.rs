@@ -118,6 +118,7 @@ async fn forward_requests(
     rule: Rule,
     duplicator: Duplicator,
 ) {
+    let has_token = duplicator.head.headers.contains_key("token");
     let mut is_lost = false;
     while let Some(input) = inputs.recv().await {
         // If the server is gone, this ends silently. The reply direction informs the client.
@@ -129,7 +130,7 @@ async fn forward_requests(
                 return;
             }
             Input::Message(message) => {
-                let fate = rule(&Call { path: &path, message: &message[PREFIX..] });
+                let fate = rule(&Call { path: &path, message: &message[PREFIX..], has_token });
                 match fate {
                     Fate::Pass => {}
                     Fate::LoseRequest => {

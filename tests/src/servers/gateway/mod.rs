@@ -90,6 +90,8 @@ pub struct Call<'a> {
     pub path: &'a str,
     /// The encoded message.
     pub message: &'a [u8],
+    /// Whether the call has the header `token`, as a client of etcd sends it after a login.
+    pub has_token: bool,
 }
 
 /// What the gateway does with a message and its reply.
