@@ -25,8 +25,6 @@ const HUNG: Duration = Duration::from_secs(30);
 const RUNNING_MAX: usize = 16;
 /// The most names that are kept. Servers can report ever new ones, such as those of pods.
 const NAMES_MAX: usize = 256;
-/// How the C libraries say that a name has no address. The standard library keeps only that text.
-const NO_SUCH_NAME: [&str; 3] = ["not known", "does not resolve", "No address"];
 
 /// Finds the addresses of hosts. Keep one for each backend; its clones share what it knows.
 ///
@@ -64,7 +62,7 @@ struct State {
 
 #[derive(Debug, Default)]
 struct Known {
-    /// The youngest look-up that has said which addresses the name has, or that it has none.
+    /// The youngest look-up that has succeeded.
     settled: Option<(LookUpMark, Vec<SocketAddr>)>,
     /// The youngest look-up, while it runs.
     pending: Option<LookUp>,
@@ -93,8 +91,8 @@ impl Default for Resolver {
 impl Resolver {
     /// Returns the addresses of `host` for a new connection, in the order that the system prefers.
     ///
-    /// If the look-up fails or takes more than 100 ms, these are the addresses that the name had last. A
-    /// name server that says that the name is gone is believed.
+    /// If the look-up fails or takes more than 100 ms, these are the addresses that the name had last. That
+    /// includes "no such name", which the C library can also report while no name server answers.
     ///
     /// # Errors
     /// Only if no addresses are known: `TimedOut` after `limit`, or the failure of the look-up. The text
@@ -233,14 +231,9 @@ impl Known {
     fn finish(&mut self, mark: LookUpMark, answer: &Answer) {
         self.running -= 1;
         self.pending.take_if(|pending| pending.mark == mark);
-        let addresses = match answer {
-            Ok(addresses) => addresses.clone(),
-            // Its last address may soon belong to another server.
-            Err(reason) if NO_SUCH_NAME.iter().any(|text| reason.contains(text)) => Vec::new(),
-            Err(_) => return,
-        };
+        let Ok(addresses) = answer else { return };
         if self.settled.as_ref().is_none_or(|(settled, _)| *settled < mark) {
-            self.settled = Some((mark, addresses));
+            self.settled = Some((mark, addresses.clone()));
         }
     }
 }

@@ -81,18 +81,12 @@ async fn attempts_share_a_slow_look_up_and_a_later_one_gets_its_answer() {
 }
 
 #[tokio::test]
-async fn the_last_address_outlasts_a_failure_but_neither_a_move_nor_the_end_of_the_name() {
+async fn the_last_address_outlasts_any_failure_but_not_a_move() {
     let rig = Rig::known("changing").await;
     rig.resolve().await.unwrap();
-    for (answer, expected) in
-        [(Err("Temporary failure"), Some(1)), (Ok(2), Some(2)), (Err("Name or service not known"), None)]
-    {
+    for (answer, last) in [(Err("Temporary failure"), 1), (Ok(2), 2), (Err("Name or service not known"), 2)] {
         rig.answer(rig.question(), answer);
-        assert_eq!(
-            rig.resolve().await.ok(),
-            expected.map(|last| vec![address(last, 80)]),
-            "after {answer:?}"
-        );
+        assert_eq!(rig.resolve().await.unwrap(), [address(last, 80)], "after {answer:?}");
     }
 }
 
