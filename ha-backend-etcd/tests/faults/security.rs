@@ -245,6 +245,11 @@ fn certificates() {
         let refused = stranger.connect_timeout(Duration::from_secs(5)).connect().await;
         assert!(refused.is_err(), "a client without a certificate was let in");
 
+        let distrusting =
+            Coordinator::builder(site::connect(&format!("{known}&domain=other.test"))).node("stranger");
+        let refused = distrusting.connect_timeout(Duration::from_secs(2)).connect().await.unwrap_err();
+        assert_eq!(refused.kind(), ErrorKind::Denied, "{refused}");
+
         // All get certificates of another authority, in the same files, while a session lives.
         let node = Coordinator::builder(site::connect(&known)).namespace(site::NAMESPACE).node("renewed");
         let node = node.ttl(Duration::from_secs(30)).connect().await.unwrap();

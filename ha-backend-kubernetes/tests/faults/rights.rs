@@ -193,7 +193,10 @@ fn a_wrong_certificate_authority_is_named(cluster: &Kubernetes) {
     let file = other
         .write("kubeconfig", &fs::read_to_string(cluster.administrator()).unwrap().replace(&own, &wrong));
     let error = testbed::run(node(&url(&file), "node").connect_timeout(TTL).connect()).unwrap_err();
-    assert!(error.to_string().contains("check the certificates"), "{error}");
+    assert!(
+        error.kind() == ErrorKind::Denied && error.reason().contains("check the certificates"),
+        "{error}"
+    );
 }
 
 /// The kubelet replaces the file of the token long before the old one expires.

@@ -174,7 +174,7 @@ impl Supervisor {
                 Err(error) => {
                     let is_final = !may_pass(&error) || self.now() + pause >= self.give_up;
                     if is_final && let Some(connected) = self.connected.take() {
-                        drop(connected.send(Err(error)));
+                        drop(connected.send(Err(as_final(error))));
                         break;
                     }
                     self.pause(&error, pause).await;
@@ -781,6 +781,15 @@ fn lost_early() -> Error {
     Error::new(ErrorKind::Unavailable, "connect").because(
         "sessions are lost before they can be used; is the ttl long enough for the latency to the servers?",
     )
+}
+
+/// The error of `connect` after its last attempt. A backend passes over a server whose certificate it rejects,
+/// because another one may do. Once none has, that is no outage.
+fn as_final(error: Error) -> Error {
+    if !error.is_transient() || !error.reason().contains("invalid peer certificate") {
+        return error;
+    }
+    Error::new(ErrorKind::Denied, error.operation().to_owned()).on(error.subject()).because(error.reason())
 }
 
 /// Whether another attempt to open a session can succeed.

@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
-use super::{TlsFiles, TlsOptions};
+use super::{TlsFiles, TlsOptions, Untrusted};
 use crate::error::{Error, ErrorKind};
 
 pub(super) fn ensure_default_provider(operation: &'static str) -> Result<(), Error> {
@@ -48,6 +48,18 @@ impl TlsClient {
     /// # Errors
     /// None in this build.
     pub async fn connect(&self, _host: &str, _stream: TcpStream) -> io::Result<TlsStream> {
+        match self.0 {}
+    }
+
+    /// Does the handshake on a connection, and then judges the certificate.
+    ///
+    /// # Errors
+    /// None in this build.
+    pub async fn connect_then_verify(
+        &self,
+        _host: &str,
+        _stream: TcpStream,
+    ) -> io::Result<Result<TlsStream, Untrusted>> {
         match self.0 {}
     }
 }

@@ -8,23 +8,26 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::client::{WebPkiServerVerifier, verify_server_cert_signed_by_trust_anchor};
 use rustls::crypto::{
     CryptoProvider, WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature,
+    verify_tls13_signature_with_raw_key,
 };
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
-use rustls::{ClientConfig, DigitallySignedStruct, InvalidMessage, RootCertStore, SignatureScheme};
+use rustls::{
+    CertificateError, ClientConfig, DigitallySignedStruct, InvalidMessage, RootCertStore, SignatureScheme,
+};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
-use x509_cert::certificate::{CertificateInner, Raw};
-use x509_cert::der::Decode;
+use x509_cert::certificate::{CertificateInner, Raw, Version};
+use x509_cert::der::{Decode, Encode};
 
 use super::revocation::{self, List, Revocation};
 use super::system::system_roots;
-use super::{TlsFiles, TlsOptions, TlsVersion, Verification};
+use super::{TlsFiles, TlsOptions, TlsVersion, Untrusted, Verification};
 use crate::error::{Error, ErrorKind};
 use crate::setting;
 
@@ -58,6 +61,7 @@ fn chosen_provider() -> Option<Arc<CryptoProvider>> {
 #[derive(Clone)]
 pub struct TlsClient {
     config: Arc<ClientConfig>,
+    verifier: Arc<dyn ServerCertVerifier>,
     domain: Option<String>,
 }
 
@@ -76,20 +80,18 @@ impl TlsClient {
             .map_err(|error| reader.refuse("no version of TLS can be used", error))?;
         let roots = || reader.roots(files.ca.as_deref());
         let checks_name = options.verification == Verification::Full;
-        let check = match options.verification {
-            Verification::Nothing => Some(Check::Nothing),
+        let own = |check| Arc::new(Verifier { check, algorithms });
+        let verifier: Arc<dyn ServerCertVerifier> = match options.verification {
+            Verification::Nothing => own(Check::Nothing),
             _ if !files.revocation_lists.is_empty() => {
-                Some(Check::Revocation { lists: reader.revocation(files, provider)?, checks_name })
+                own(Check::Revocation { lists: reader.revocation(files, provider)?, checks_name })
             }
-            Verification::Authority => Some(Check::Authority(roots()?)),
-            Verification::Full => None,
+            Verification::Authority => own(Check::Authority(roots()?)),
+            Verification::Full => WebPkiServerVerifier::builder_with_provider(Arc::new(roots()?), provider)
+                .build()
+                .map_err(|error| reader.refuse("the authorities cannot be used", error))?,
         };
-        let builder = match check {
-            Some(check) => {
-                builder.dangerous().with_custom_certificate_verifier(Arc::new(Verifier { check, algorithms }))
-            }
-            None => builder.with_root_certificates(roots()?),
-        };
+        let builder = builder.dangerous().with_custom_certificate_verifier(Arc::clone(&verifier));
         let mut config = match (&files.certificate, &files.key) {
             (Some(certificate), Some(key)) => {
                 let read = PrivateKeyDer::from_pem_slice(&reader.read(key)?)
@@ -101,7 +103,7 @@ impl TlsClient {
             _ => builder.with_no_client_auth(),
         };
         config.enable_sni = options.sends_name;
-        Ok(Self { config: Arc::new(config), domain: None })
+        Ok(Self { config: Arc::new(config), verifier, domain: None })
     }
 
     /// Expects this name in the servers' certificates instead of the host name.
@@ -124,15 +126,57 @@ impl TlsClient {
     /// # Errors
     /// If the server's certificate is not trusted or carries another name, or the connection fails.
     pub async fn connect(&self, host: &str, stream: TcpStream) -> io::Result<TlsStream> {
+        handshake(Arc::clone(&self.config), self.name(host)?, stream).await
+    }
+
+    /// Like [`connect`](Self::connect), but it judges the certificate after the handshake. So the caller can take
+    /// its leave of a server that counts broken handshakes against a host. That server sees the client's
+    /// certificate in any case.
+    ///
+    /// # Errors
+    /// If the connection fails. The inner error is for a certificate that is not trusted.
+    pub async fn connect_then_verify(
+        &self,
+        host: &str,
+        stream: TcpStream,
+    ) -> io::Result<Result<TlsStream, Untrusted>> {
+        let name = self.name(host)?;
+        let mut config = ClientConfig::clone(&self.config);
+        let algorithms = config.crypto_provider().signature_verification_algorithms;
+        config.dangerous().set_certificate_verifier(Arc::new(Verifier { check: Check::Nothing, algorithms }));
+        let stream = handshake(Arc::new(config), name.clone(), stream).await?;
+        let verified = match stream.0.get_ref().1.peer_certificates() {
+            Some([own, rest @ ..]) => {
+                self.verifier.verify_server_cert(own, rest, &name, &[], UnixTime::now())
+            }
+            _ => Err(rustls::Error::NoCertificatesPresented),
+        };
+        Ok(match verified {
+            Ok(_) => Ok(stream),
+            Err(error) => {
+                let reason = with_likely_cause(io::Error::new(io::ErrorKind::InvalidData, error));
+                Err(Untrusted { reason, stream })
+            }
+        })
+    }
+
+    fn name(&self, host: &str) -> io::Result<ServerName<'static>> {
         let name = self.domain.as_deref().unwrap_or(host).trim_start_matches('[').trim_end_matches(']');
-        let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
-        // The handshake's future is large, and only needed for a moment.
-        let handshake = Box::pin(TlsConnector::from(Arc::clone(&self.config)).connect(name, stream));
-        Ok(TlsStream(Box::new(handshake.await.map_err(with_likely_cause)?)))
+        ServerName::try_from(name.to_owned()).map_err(io::Error::other)
     }
 }
 
-/// Rewords the errors of a handshake that a server without TLS causes.
+async fn handshake(
+    config: Arc<ClientConfig>,
+    name: ServerName<'static>,
+    stream: TcpStream,
+) -> io::Result<TlsStream> {
+    // Its future is large, and only needed for a moment.
+    let handshake = Box::pin(TlsConnector::from(config).connect(name, stream));
+    Ok(TlsStream(Box::new(handshake.await.map_err(with_likely_cause)?)))
+}
+
+/// Rewords the errors of a handshake that a server without TLS, or with an old certificate, causes.
 fn with_likely_cause(error: io::Error) -> io::Error {
     use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, UnexpectedEof};
 
@@ -143,10 +187,20 @@ fn with_likely_cause(error: io::Error) -> io::Error {
         (_, Some(rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType))) => {
             "answered in another protocol"
         }
+        (_, Some(rustls::Error::InvalidCertificate(cause))) if is_about_version(cause) => {
+            let text = "invalid peer certificate: it has version 1 of X.509, which cannot be verified; issue one \
+                        with a subjectAltName, which makes it version 3";
+            return io::Error::new(error.kind(), text);
+        }
         _ => return error,
     };
     let text = format!("the server {symptom} during the TLS handshake; does it speak TLS on this port?");
     io::Error::new(error.kind(), text)
+}
+
+/// `rustls` passes that error of its parser on as a foreign one.
+fn is_about_version(error: &CertificateError) -> bool {
+    matches!(error, CertificateError::Other(other) if other.to_string() == "UnsupportedCertVersion")
 }
 
 impl fmt::Debug for TlsClient {
@@ -247,7 +301,16 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+        let Some(old) = of_version_1(certificate) else {
+            return verify_tls12_signature(message, certificate, signature, &self.algorithms);
+        };
+        let key = old.tbs_certificate().subject_public_key_info().subject_public_key.raw_bytes();
+        let of_scheme = self.algorithms.mapping.iter().filter(|(scheme, _)| *scheme == signature.scheme);
+        let mut algorithms = of_scheme.flat_map(|(_, algorithms)| *algorithms);
+        if algorithms.any(|it| it.verify_signature(key, message, signature.signature()).is_ok()) {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
+        Err(CertificateError::BadSignature.into())
     }
 
     fn verify_tls13_signature(
@@ -256,12 +319,23 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+        let Some(old) = of_version_1(certificate) else {
+            return verify_tls13_signature(message, certificate, signature, &self.algorithms);
+        };
+        let key = old.tbs_certificate().subject_public_key_info().to_der();
+        let key = key.ok().ok_or(CertificateError::BadEncoding)?;
+        verify_tls13_signature_with_raw_key(message, &key.into(), signature, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.algorithms.supported_schemes()
     }
+}
+
+/// `rustls` cannot read such a certificate, even if only its key is needed. `openssl x509 -req` makes them
+/// before release 3.2.
+fn of_version_1(certificate: &[u8]) -> Option<CertificateInner<Raw>> {
+    CertificateInner::from_der(certificate).ok().filter(|it| it.tbs_certificate().version() == Version::V1)
 }
 
 /// Reads certificate files, and builds errors that name the file.

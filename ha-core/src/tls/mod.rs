@@ -28,6 +28,16 @@ pub use client::{TlsClient, TlsStream};
 
 use crate::error::{Error, ErrorKind};
 
+/// A connection to a server whose certificate was rejected. Send no secret over it.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Untrusted {
+    /// What is wrong with the certificate.
+    pub reason: std::io::Error,
+    /// The connection.
+    pub stream: TlsStream,
+}
+
 /// Whether this build has TLS.
 pub const IS_AVAILABLE: bool = cfg!(feature = "tls-own-provider");
 
