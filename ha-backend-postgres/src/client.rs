@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use ha_core::backend::{Question, Resolver, Search, lock};
+use ha_core::backend::{Question, Resolver, Restore, Search, lock};
 use ha_core::log;
 use ha_core::runtime::{Runtime, within};
 use ha_core::{Error, ErrorKind, PasswordSource};
@@ -52,6 +52,7 @@ pub(crate) struct Servers {
     pub(crate) primaries: Primaries,
     /// Where the store is, once a session has found it.
     pub(crate) schema: OnceLock<String>,
+    restore: Restore,
     has_warned: AtomicBool,
     /// Whether a server has accepted a password from `.pgpass`.
     has_used_passfile: AtomicBool,
@@ -129,8 +130,9 @@ struct Target<'a> {
 
 impl Servers {
     pub(crate) fn new(config: PostgresConfig) -> Self {
-        let (resolver, search, primaries, schema, has_warned, has_used_passfile) = Default::default();
-        Self { config, resolver, search, primaries, schema, has_warned, has_used_passfile }
+        let (resolver, search, primaries, schema, restore, has_warned, has_used_passfile) =
+            Default::default();
+        Self { config, resolver, search, primaries, schema, restore, has_warned, has_used_passfile }
     }
 
     /// Whether a refused login may only mean that the password and the server are changed one after
@@ -173,6 +175,12 @@ impl Servers {
 }
 
 impl Dialer {
+    /// Notes whether the store is there. Returns whether it may be missing only until a dump is restored.
+    pub(crate) fn awaits_restore(&self, has_store: bool) -> bool {
+        let is_lost = !has_store && self.servers.schema.get().is_some();
+        self.servers.restore.is_under_way(is_lost.then_some(Restore::INCOMPLETE), self.runtime.now())
+    }
+
     /// Fails if the files of TLS cannot be used.
     pub(crate) fn new(servers: Arc<Servers>, runtime: Arc<dyn Runtime>) -> Result<Self, Error> {
         let PostgresConfig { tls, endpoints, .. } = &servers.config;

@@ -10,14 +10,13 @@ use ha_core::Error;
 use ha_core::backend::{self, Attempt, CommitProtocol, lock};
 use ha_core::runtime::Instant;
 use ha_core::spi::{
-    Capabilities, Committed, Entry, Key, Lineage, Listing, Operation, Order, Page, Revision, Stamp, Txn,
+    Capabilities, Committed, Entry, Key, Lineage, Listing, Order, Page, Revision, Stamp, Txn,
 };
 
 use crate::batch::{Commits, Part};
 use crate::keys::bigint;
 use crate::read::Listings;
 use crate::session::SessionInner;
-use crate::take::last_write;
 use crate::txn::Request;
 use crate::watch::Watches;
 
@@ -96,9 +95,11 @@ impl CommitProtocol for PostgresSession {
             txn.read_back(read.collection.clone(), page)
         });
         let mut reads = self.listings.pages(&self.inner, reads).await?;
-        let (taken, items) = self.recall_take(&plan.request, revision).await?;
-        reads.extend(items);
-        Ok(plan.request.committed(revision, taken, reads, self.inner.lineage()))
+        let txn = &plan.request.txn;
+        let (taken, items) = backend::recall_take(txn, revision, |keys| self.entries(keys)).await?;
+        let lineage = self.inner.lineage();
+        reads.extend(items.map(|items| Listing::new(items, false, revision, lineage)));
+        Ok(backend::committed(txn, revision, taken, reads, lineage))
     }
 
     async fn undo(self: &Arc<Self>, created: &Stamp) -> Result<(), Error> {
@@ -107,32 +108,11 @@ impl CommitProtocol for PostgresSession {
 }
 
 impl PostgresSession {
-    /// Rebuilds what the take of `request` has written at `revision`, and reads its items if it has
-    /// claimed any. The changes of the lists are not needed.
-    async fn recall_take(
-        &self,
-        request: &Request,
-        revision: Revision,
-    ) -> Result<(Vec<Operation>, Option<Listing>), Error> {
-        let (Some(take), Some(of_server)) = (request.txn.choice(), &request.take) else {
-            return Ok((Vec::new(), None));
-        };
-        let mut written = self.entries(of_server.own_keys()).await?;
-        let is_own_operation = |key: &Key| request.txn.operations().iter().any(|it| it.key() == key);
-        written.retain(|entry| entry.stamp().modified() == revision && !is_own_operation(entry.key()));
-        let mut items = None;
-        if let Some(record) = written.iter().find(|entry| entry.key() == take.record()) {
-            let entries = self.entries(&take.named(record.value())).await?;
-            items = Some(Listing::new(entries, false, revision, self.inner.lineage()));
-        }
-        Ok((written.iter().map(last_write).collect(), items))
-    }
-
     /// The entries that exist at these keys, in their order.
-    async fn entries(&self, keys: impl IntoIterator<Item = &Key>) -> Result<Vec<Entry>, Error> {
+    async fn entries(&self, keys: Vec<Key>) -> Result<Vec<Entry>, Error> {
         let read =
             |txn: Txn, key: &Key| txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
-        let pages = self.listings.pages(&self.inner, keys.into_iter().fold(Txn::new(), read)).await?;
+        let pages = self.listings.pages(&self.inner, keys.iter().fold(Txn::new(), read)).await?;
         Ok(pages.into_iter().flat_map(Listing::into_entries).collect())
     }
 }

@@ -56,6 +56,7 @@ fn cause<'a>(code: &'a str, message: &str) -> &'a str {
         "08P01" if message.contains("authentication failed") || message.contains("no such user") => "28P01",
         "08P01" if message.contains("no such database") => "3D000",
         "08P01" if message.contains("no more connections") => "53300",
+        "08P01" if message.contains("SSL required") => "28000",
         // A prepared call names a type that was dropped since.
         "XX000" if message.contains("cache lookup failed") => "42704",
         code => code,
@@ -109,6 +110,8 @@ fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
         "53300" => {
             advise(Unavailable, "a process needs up to three; raise the limit, or connect through a pooler")
         }
+        "54001" => advise(ErrorKind::Incompatible, "raise max_stack_depth"),
+        _ if code.starts_with("54") => advise(ErrorKind::TooLarge, "that is a limit of the server"),
         "53100" => advise(Unavailable, "make room on the disk of the server"),
         "25006" => advise(Unavailable, "the server is not the primary; name all servers in the url"),
         "HA002" => advise(Unavailable, "set synchronous_standby_names, or remove failover=sync from the url"),
@@ -116,7 +119,7 @@ fn of_server(code: &str, message: &str) -> (ErrorKind, String) {
         OUTVOTED => advise(Unavailable, "check that the standbys stream from this server, and keep up"),
         "55P03" => advise(Unavailable, "look in pg_locks for a transaction that holds a lock of the store"),
         "3F000" | "42P01" | "42704" | "42883" => advise(Unavailable, "was the schema of the store dropped?"),
-        _ if ["22", "23", "42", "P0", "XX"].iter().any(|class| code.starts_with(class)) => {
+        _ if ["0A", "21", "22", "23", "42", "P0", "XX"].iter().any(|class| code.starts_with(class)) => {
             advise(Corrupt, &format!("the log of the server has more on this SQLSTATE {code}"))
         }
         _ => (Unavailable, format!("{message} (SQLSTATE {code})")),
@@ -146,6 +149,8 @@ fn of_client(text: &str) -> (ErrorKind, String) {
             "check ssl_min_protocol_version and ssl_max_protocol_version, also in the server",
         ),
         ("invalid peer certificate", "check sslrootcert, and that the certificate names this host"),
+        ("fatal alert: UnknownCA", "the server does not trust the authority of sslcert"),
+        ("fatal alert: Certificate", "the server refuses the certificate in sslcert"),
         ("channel binding", "channel_binding=require needs TLS and a login by scram-sha-256"),
         ("unsupported authentication", "let pg_hba.conf ask for a password or a certificate"),
     ];
@@ -174,6 +179,7 @@ mod tests {
             ("3F000", "no schema", Unavailable, "dropped"),
             ("40P01", "deadlock detected", Unavailable, "40P01"),
             ("57P01", "terminating connection", Unavailable, "57P01"),
+            ("54001", "stack depth limit exceeded", ErrorKind::Incompatible, "max_stack_depth"),
             ("23505", "duplicate key", Corrupt, "log of the server"),
         ] {
             let (found, reason) = of_server(code, message);

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
 use bytes::Bytes;
-use ha_core::backend::lock;
+use ha_core::backend::{self, lock};
 use ha_core::spi::{Conflict, Lineage, Listing, Outcome, Revision};
 
 use crate::keys::bigint;
@@ -136,13 +136,12 @@ impl Numbered<'_> {
         if let Some(take) = &request.take {
             let steps = result.taken.iter().filter(|step| step.txn == number);
             taken = steps.map(|step| take.operation(step)).collect::<Result<_, _>>()?;
-            let [record, ..] = take.own_keys();
-            if taken.iter().any(|operation| operation.key() == record) {
+            if taken.iter().any(|operation| operation.key() == take.record()) {
                 let items = result.entries.entries(Tag::ClaimedBy(number.into()), &take.wanted.items);
                 reads.push(Listing::new(items, false, revision, lineage));
             }
         }
-        Ok(Outcome::Committed(request.committed(revision, taken, reads, lineage)))
+        Ok(Outcome::Committed(backend::committed(&request.txn, revision, taken, reads, lineage)))
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use ha_core::{Error, ErrorKind};
 use tokio_postgres::error::SqlState;
 
-use crate::client::{Connection, ON_PRIMARY};
+use crate::client::{Connection, Dialer, ON_PRIMARY};
 use crate::config::PostgresConfig;
 use crate::error::malformed;
 
@@ -100,11 +100,16 @@ pub(crate) fn on_primary(query: &str) -> String {
 /// name of its schema.
 pub(crate) async fn ensure(
     connection: &Connection,
-    asked: &PostgresConfig,
+    dialer: &Dialer,
     operation: &'static str,
 ) -> Result<String, Error> {
+    let asked = dialer.config();
     let mut config = locate(connection, asked, operation).await?;
     let mut found = formats(connection, &config, operation).await?;
+    if dialer.awaits_restore(found.is_some()) {
+        let reason = "the store is missing; it waits some seconds, in case a dump is being restored";
+        return Err(connection.error(ErrorKind::Unavailable, operation).because(reason));
+    }
     if found.is_none() && config.migrates {
         install(connection, asked, &config).await?;
         config = locate(connection, asked, operation).await?;

@@ -95,7 +95,7 @@ impl SessionInner {
         request: &SessionRequest,
     ) -> Result<Self, Error> {
         let connection = dialer.dial(OPEN).await?;
-        let schema = schema::ensure(&connection, dialer.config(), OPEN).await?;
+        let schema = schema::ensure(&connection, &dialer, OPEN).await?;
         dialer.servers.schema.get_or_init(|| schema.clone());
         let number = SessionNumber::from_random(request.runtime.random()).get();
         let context =

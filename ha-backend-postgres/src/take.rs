@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use ha_core::backend::Places;
-use ha_core::spi::{Entry, Guard, Key, Name, Naming, Operation, Revision, Stamp, Take, Wanted};
+use ha_core::spi::{Key, Name, Naming, Operation, Revision, Stamp, Take, Wanted};
 
 use crate::keys::bigint;
 use crate::step::{Step, StepRow};
@@ -35,17 +35,9 @@ impl TakeRequest {
         }
     }
 
-    /// The conditions of the take's own writes. The server checks them before it chooses.
-    pub(crate) fn guards(&self) -> Vec<Guard> {
-        let Wanted { entry, announcement, tally, tally_stamp, .. } = &self.wanted;
-        let tally = tally_stamp.clone().map_or_else(|| Guard::Absent(tally.clone()), Guard::Unchanged);
-        let entry = announcement.is_some().then(|| Guard::Unchanged(entry.clone()));
-        [Guard::Absent(self.claim.key.clone()), tally].into_iter().chain(entry).collect()
-    }
-
-    /// The entries that it writes besides the lists, beginning with its record.
-    pub(crate) fn own_keys(&self) -> [&Key; 3] {
-        [&self.claim.key, &self.tally.key, self.wanted.entry.key()]
+    /// The key of its record.
+    pub(crate) fn record(&self) -> &Key {
+        &self.claim.key
     }
 
     /// The take as that of the transaction with this number in its round.
@@ -83,24 +75,12 @@ impl TakeRequest {
         let (key, value) = (collection.key(taken.name.clone()), taken.value.clone());
         let stamp = Stamp::new(key.clone(), taken.created, taken.modified, Bytes::new());
         match &*taken.kind {
-            b"create" => Ok(creation(key, value)),
+            b"create" => Ok(Operation::Create { key, value, owned: false, naming: Naming::Unique }),
             b"update" => Ok(Operation::Update { stamp, value }),
             b"delete" => Ok(Operation::Delete { stamp }),
             kind => Err(Mismatch::new(format!("a take has a step of the kind {}", kind.escape_ascii()))),
         }
     }
-}
-
-/// The operation that has left `entry` as it is.
-pub(crate) fn last_write(entry: &Entry) -> Operation {
-    if entry.created() == entry.stamp().modified() {
-        return creation(entry.key().clone(), entry.value().clone());
-    }
-    Operation::Update { stamp: entry.stamp().clone(), value: entry.value().clone() }
-}
-
-fn creation(key: Key, value: Bytes) -> Operation {
-    Operation::Create { key, value, owned: false, naming: Naming::Unique }
 }
 
 composite! {

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use ha_core::backend::Places;
-use ha_core::spi::{Committed, Key, Lineage, Listing, Operation, Revision, Stamp, Txn};
+use ha_core::backend::{Places, take_guards};
+use ha_core::spi::{Operation, Txn};
 use ha_core::{Error, ErrorKind};
 
 use crate::keys::{part_of_work_set, recipe};
@@ -33,7 +33,8 @@ impl Request {
     /// Translates `txn`, as one that has no receipt.
     pub(crate) fn new(places: &Places, txn: Txn) -> Result<Self, Error> {
         let take = txn.choice().map(|take| TakeRequest::new(places, take));
-        let of_take = take.as_ref().map(TakeRequest::guards).unwrap_or_default();
+        let of_take = txn.choice().zip(take.as_ref()).map(|(take, it)| take_guards(take, &it.wanted));
+        let of_take = of_take.unwrap_or_default();
         let guards = txn.guards().iter().chain(&of_take).map(|guard| Step::of_guard(places, guard));
         let operations = txn.operations().iter().map(|operation| Step::of_operation(places, operation));
         let steps: Option<Vec<_>> = guards.chain(operations).collect();
@@ -58,23 +59,6 @@ impl Request {
 
     pub(crate) fn may_write(&self) -> bool {
         !self.txn.operations().is_empty() || self.take.is_some()
-    }
-
-    /// The answer to the transaction if it was applied at `revision`, with these `taken` operations.
-    pub(crate) fn committed(
-        &self,
-        revision: Revision,
-        taken: Vec<Operation>,
-        reads: Vec<Listing>,
-        lineage: Lineage,
-    ) -> Committed {
-        let stamp = |key: &Key, created| Some(Stamp::new(key.clone(), created, revision, Bytes::new()));
-        let stamps = self.txn.operations().iter().chain(&taken).map(|operation| match operation {
-            Operation::Create { key, .. } => stamp(key, revision),
-            Operation::Update { stamp: before, .. } => stamp(before.key(), before.created()),
-            _ => None,
-        });
-        Committed::new(revision, stamps.collect(), reads, lineage).with_taken(taken)
     }
 
     /// A rough measure of how long the server works on it. A step of a lock weighs 1.

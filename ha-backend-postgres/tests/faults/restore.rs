@@ -1,19 +1,25 @@
 //! The ways to put old state back. The process that asks afterwards has seen nothing before.
 
 use std::process::Command;
+use std::sync::Arc;
+use std::time::Duration;
 
+use ha_conformance::InTime;
 use ha_conformance::servers::postgres::Postgres;
-use ha_conformance::servers::testbed::run;
+use ha_conformance::servers::testbed::{LONG, run};
 use ha_conformance::servers::{Program, Test, need};
+use ha_core::runtime::TokioRuntime;
+use ha_core::spi::{Name, SessionRequest};
 
 use crate::failover::{grant, is_noticed};
-use crate::server::{client, sql};
+use crate::server::{client, connect, sql};
 use crate::site::{start, until};
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("restore", run:
     a_database_from_a_template_begins_a_generation,
     a_database_that_gets_its_name_back_begins_a_generation,
     a_restored_dump_begins_a_generation,
+    a_running_process_lets_a_restore_finish_and_replaces_a_store_that_stays_away,
     a_base_backup_begins_a_generation,
     a_recovery_to_a_point_in_time_begins_a_generation,
     a_copied_schema_begins_a_generation,
@@ -76,6 +82,26 @@ async fn a_restored_dump_begins_a_generation() {
     }
     archive(&server, "pg_restore", &["--data-only", "--single-transaction"]);
     is_noticed(&server, "lost", &lost).await;
+}
+
+async fn a_running_process_lets_a_restore_finish_and_replaces_a_store_that_stays_away() {
+    let server = need(Postgres::start(Postgres::OLDEST, &[]));
+    let backend = connect(&server.url());
+    let open = async || {
+        let [namespace, node] = ["restored", "node"].map(|name| Name::parse(name).unwrap());
+        let request = SessionRequest::observer(namespace, node, Arc::new(TokioRuntime::current().unwrap()));
+        backend.open_session(request).await
+    };
+    open().await.unwrap();
+    archive(&server, "pg_dump", &["--format=custom", "--file"]);
+    sql(&server, "drop schema ha cascade");
+    drop(tokio::time::timeout(Duration::from_secs(1), open()).await);
+    archive(&server, "pg_restore", &["--exit-on-error"]);
+    open().await.unwrap();
+
+    sql(&server, "drop schema ha cascade");
+    let reopening = async { while open().await.is_err() {} };
+    tokio::time::timeout(LONG, reopening).await.in_time();
 }
 
 /// It is taken from the running server by the functions that `pg_basebackup` and other tools use.

@@ -16,7 +16,9 @@
 //! | the addresses of a host, also while the name server is slow or down | [`Resolver`] |
 //! | watches that cost bounded memory | [`WatchBuffer`], [`watch_channel`] |
 //! | to notice a restored backup or a lossy failover | [`RollbackState`] |
+//! | to leave a store alone while a dump is restored | [`Restore`] |
 //! | the password for each login | [`PasswordSource`](crate::PasswordSource) |
+//! | takes that its store plans by a script | [`take_guards`], [`recall_take`], [`committed`] |
 //! | its own URLs, and their options | [`register`], [`UrlOptions`] |
 
 mod batch;
@@ -29,12 +31,14 @@ mod quiet;
 mod quorum;
 mod registry;
 mod resolver;
+mod restore;
 mod retry;
 mod rollback;
 mod rows;
 mod search;
 mod session;
 mod slots;
+mod take;
 mod watch;
 
 pub use batch::Batcher;
@@ -47,12 +51,14 @@ pub use quiet::quiet_time;
 pub use quorum::fragile_quorum;
 pub use registry::{open_registered, register};
 pub use resolver::{LookUpMark, Resolver};
+pub use restore::Restore;
 pub use retry::Retry;
 pub use rollback::RollbackState;
 pub use rows::{Places, SessionNumber};
 pub use search::{Question, Search};
 pub use session::{CheckedSession, SessionProtocol, check_ttl};
 pub use slots::{OpSlot, OpSlots};
+pub use take::{committed, recall_take, take_guards};
 pub use watch::{Polled, WatchBuffer, WatchNotice, WatchSender, watch_channel};
 
 pub use crate::sync::lock;
