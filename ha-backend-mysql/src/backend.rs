@@ -56,6 +56,8 @@ impl MysqlBackend {
         capabilities.has_clock = true;
         capabilities.watches_tell_values = true;
         capabilities.watches_keep_order = true;
+        capabilities.takes = true;
+        capabilities.settles_with_takes = true;
         capabilities.hold_advice = "the server has restarted, taken over or been restored; the hold lasts for the \
                                     longest ttl that any process has used in this namespace";
         // A promoted replica may lack commits, and the old primary may keep answering.
@@ -78,7 +80,10 @@ impl MysqlBackend {
     /// # Cancel safety
     /// The call only reads, so dropping it has no effect.
     pub async fn examine(&self, runtime: Arc<dyn Runtime>) -> Result<Examination, Error> {
-        examine::server(&self.dialer(runtime, Purpose::Observe)).await
+        let dialer = self.dialer(runtime, Purpose::Observe);
+        let examination = examine::server(&dialer).await;
+        dialer.connector.finish().await;
+        examination
     }
 
     /// Tells a promoted or restored server that no other one is a primary. It grants again after the hold.
@@ -92,11 +97,14 @@ impl MysqlBackend {
     /// # Cancel safety
     /// The server may or may not have been confirmed.
     pub async fn confirm_primary(&self, runtime: Arc<dyn Runtime>) -> Result<bool, Error> {
-        self.dialer(runtime, Purpose::Observe).confirm("confirm the primary").await
+        let dialer = self.dialer(runtime, Purpose::Observe);
+        let has_confirmed = dialer.confirm("confirm the primary").await;
+        dialer.connector.finish().await;
+        has_confirmed
     }
 
     fn dialer(&self, runtime: Arc<dyn Runtime>, purpose: Purpose) -> Dialer {
-        Dialer { servers: Arc::clone(&self.servers), runtime, purpose }
+        Dialer::new(Arc::clone(&self.servers), runtime, purpose)
     }
 
     async fn open(&self, request: &SessionRequest) -> Result<SessionInner, Error> {

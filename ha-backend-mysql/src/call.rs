@@ -91,13 +91,18 @@ impl<'a> Data<'a> {
         self.places.place(collection.segments())
     }
 
-    /// Returns the ranges of the place and of the name. The name is at the end.
-    pub(crate) fn add_key(&mut self, collection: &Collection, name: &Name) -> [i64; 4] {
+    /// Returns the range of the place of `collection`.
+    pub(crate) fn add_place(&mut self, collection: &Collection) -> [i64; 2] {
         if !self.ranges.contains_key(collection) {
             let range = self.add(&self.place(collection));
             self.ranges.insert(collection.clone(), range);
         }
-        let [place_at, place_bytes] = self.ranges[collection];
+        self.ranges[collection]
+    }
+
+    /// Returns the ranges of the place and of the name. The name is at the end.
+    pub(crate) fn add_key(&mut self, collection: &Collection, name: &Name) -> [i64; 4] {
+        let [place_at, place_bytes] = self.add_place(collection);
         let [name_at, name_bytes] = self.add(name.as_str().as_bytes());
         [place_at, place_bytes, name_at, name_bytes]
     }

@@ -1,43 +1,36 @@
-//! Connections, and the choice of the server that they go to.
+//! The choice of the server that connections go to.
 //!
 //! The store names one server (`sql/history.sql`), and every other refuses calls. A process that finds
 //! none of its hosts named lets the first writable one take the store over, which counts as a rollback.
 //! So all processes that reach the same hosts agree on one, also among the nodes of Galera. A former
 //! primary that returns with its old data has seen fewer promotions, and loses against its successor.
 
-use std::collections::VecDeque;
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use futures_util::future::join_all;
-use ha_core::backend::{Question, Resolver, Search, lock};
-use ha_core::runtime::{Runtime, within};
+use ha_core::backend::{Question, Resolver, Restore, Search, lock};
+use ha_core::runtime::Runtime;
 use ha_core::{Error, ErrorKind, PasswordSource, Secret, log};
-use mysql_async::prelude::Queryable;
-use mysql_async::{Conn, OptsBuilder};
-use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::call::{Results, Row, literal};
+use crate::call::literal;
 use crate::config::{Endpoint, Failover, MysqlConfig};
+use crate::connection::{Connection, Connector, Target};
 use crate::error::{At, Failure, unavailable};
 use crate::primary::{self, HIDDEN_REPLICAS, Probe};
-use crate::relay::{Refusal, Relay, Target};
 use crate::schema;
-
-/// How long the server keeps the idle connections of a dead process, in seconds.
-const WAIT_TIMEOUT: u32 = 600;
-/// The largest request that any server accepts.
-const PACKET_MAX: usize = 1 << 30;
 
 /// What the sessions of one backend know of its servers.
 #[derive(Debug)]
 pub(crate) struct Servers {
-    pub(crate) config: MysqlConfig,
+    pub(crate) config: Arc<MysqlConfig>,
     resolver: Resolver,
     search: Search,
     /// The server that has served a session last.
     served: Mutex<Option<Probe>>,
+    has_seen_store: AtomicBool,
+    restore: Restore,
 }
 
 /// Opens connections on the runtime of one session.
@@ -45,7 +38,8 @@ pub(crate) struct Servers {
 pub(crate) struct Dialer {
     pub(crate) servers: Arc<Servers>,
     pub(crate) runtime: Arc<dyn Runtime>,
-    pub(crate) purpose: Purpose,
+    pub(crate) connector: Connector,
+    purpose: Purpose,
 }
 
 /// What a connection is for.
@@ -54,18 +48,6 @@ pub(crate) enum Purpose {
     /// A session with a ttl, which needs a server that may grant.
     Hold,
     Observe,
-}
-
-#[derive(Debug)]
-pub(crate) struct Connection {
-    conn: Conn,
-    pub(crate) endpoint: Endpoint,
-    runtime: Arc<dyn Runtime>,
-    timeout: Duration,
-    /// The server's `max_allowed_packet`.
-    packet_max: usize,
-    /// Ends the relay.
-    _close: DropGuard,
 }
 
 /// A server that has answered.
@@ -83,24 +65,68 @@ pub(crate) struct Found {
 
 impl Servers {
     pub(crate) fn new(config: MysqlConfig) -> Self {
-        Self { config, resolver: Resolver::default(), search: Search::default(), served: Mutex::default() }
+        Self {
+            config: Arc::new(config),
+            resolver: Resolver::default(),
+            search: Search::default(),
+            served: Mutex::default(),
+            has_seen_store: AtomicBool::new(false),
+            restore: Restore::default(),
+        }
     }
 }
 
 impl Dialer {
+    pub(crate) fn new(servers: Arc<Servers>, runtime: Arc<dyn Runtime>, purpose: Purpose) -> Self {
+        let connector = Connector::new(Arc::clone(&servers.config), Arc::clone(&runtime));
+        Self { servers, runtime, connector, purpose }
+    }
+
     /// Connects to the server that the store names, and installs or takes over the store if needed.
     pub(crate) async fn dial(&self, operation: &'static str) -> Result<Connection, Error> {
-        let Found { mut writable, read_only } = self.visit(operation).await?;
-        let mut chosen = writable.swap_remove(0);
+        let found = self.visit(operation).await.inspect_err(|_| self.servers.restore.forget());
+        let Found { mut writable, read_only } = found?;
+        loop {
+            let mut chosen = writable.remove(0);
+            let rank = primary::rank(&chosen.probe);
+            let has_equal = writable.first().is_some_and(|next| primary::rank(&next.probe) == rank);
+            match self.make_usable(operation, &mut chosen, &read_only).await {
+                Ok(()) => return Ok(chosen.connection),
+                // A server of a lower rank may be a former primary.
+                Err(failure) if has_equal && failure.cannot_write() => {}
+                Err(failure) => return Err(failure.error),
+            }
+        }
+    }
+
+    async fn make_usable(
+        &self,
+        operation: &'static str,
+        chosen: &mut Candidate,
+        read_only: &[Probe],
+    ) -> Result<(), Failure> {
         let endpoint = chosen.connection.endpoint.clone();
         let is_checked = self.servers.config.failover == Failover::Auto;
         if is_checked && let Some(served) = &*lock(&self.servers.served) {
             primary::refuse_former(operation, &chosen.probe, served)
                 .map_err(|error| error.on(At(&endpoint)))?;
         }
-        if chosen.probe.witness.is_empty() {
-            chosen.probe = chosen.connection.install(operation, self.servers.config.migrates).await?;
+        if self.servers.restore.is_under_way(chosen.probe.restoring, self.runtime.now()) {
+            if chosen.probe.witness.is_empty() {
+                let reason =
+                    "tables of the store are missing; it waits some seconds, in case they are being restored";
+                return Err(unavailable(operation, reason).on(At(&endpoint)).into());
+            }
+            // Renewals can use it meanwhile.
+            return Ok(());
         }
+        if chosen.probe.witness.is_empty() {
+            let stalled = chosen.probe.restoring.is_some();
+            chosen.probe = self.install(operation, &mut chosen.connection).await?;
+            // Otherwise this process has yet to wait for the restore that it finds now.
+            chosen.probe.restoring.take_if(|_| !stalled);
+        }
+        self.servers.has_seen_store.store(true, Ordering::Relaxed);
         let probe = &chosen.probe;
         let has_yielded =
             probe.record.as_ref().is_some_and(|it| read_only.iter().any(|old| old.has_yielded(it)));
@@ -108,7 +134,7 @@ impl Dialer {
         if !may_serve && self.purpose == Purpose::Hold {
             self.servers.search.forget_silence();
             let reason = probe.replication_risk().map(|risk| risk.message).unwrap_or_default();
-            return Err(unavailable(operation, reason).on(At(&endpoint)));
+            return Err(unavailable(operation, reason).on(At(&endpoint)).into());
         }
         if is_checked && probe.record.is_none() && probe.may_hide_replicas() {
             log::warn!("this server does not show whether it has replicas; {HIDDEN_REPLICAS}");
@@ -117,12 +143,26 @@ impl Dialer {
         let is_recorded = probe.is_known()
             && probe.record.as_ref().is_some_and(|it| it.is_current && (it.is_accepted || !is_safe));
         if probe.named_since.is_none() || (may_serve && !is_recorded) {
-            self.claim(operation, &mut chosen, may_serve, is_safe).await?;
+            self.claim(operation, chosen, may_serve, is_safe).await?;
         }
         if self.purpose == Purpose::Hold {
-            *lock(&self.servers.served) = Some(chosen.probe);
+            *lock(&self.servers.served) = Some(chosen.probe.clone());
         }
-        Ok(chosen.connection)
+        Ok(())
+    }
+
+    /// Creates the tables and the procedures that are missing.
+    async fn install(&self, operation: &'static str, connection: &mut Connection) -> Result<Probe, Failure> {
+        if !self.servers.config.migrates {
+            let reason = "the store is not installed or not granted to this user, and the url has migrate=no; \
+                          run the output of `hactl mysql-schema`, and then that of `hactl mysql-schema --account USER`";
+            return Err(Error::new(ErrorKind::Incompatible, operation)
+                .on(At(&connection.endpoint))
+                .because(reason)
+                .into());
+        }
+        schema::install(connection, operation).await.map_err(|failure| not_installed(operation, failure))?;
+        Ok(Probe::read(&mut connection.query(operation, "call hatk_probe_v2()").await?)?)
     }
 
     /// Lets the best server serve. Returns false if it does so anyway.
@@ -137,29 +177,32 @@ impl Dialer {
         if writable[0].probe.is_known() {
             return Ok(false);
         }
+        writable[0].probe.restoring = None;
         self.claim(operation, &mut writable[0], true, true).await?;
         Ok(true)
     }
 
     /// Makes the store name the server. If it `succeeds` the recorded primary, it serves sessions too.
+    /// It disregards the restore that the probe shows, and no other.
     async fn claim(
         &self,
         operation: &'static str,
         server: &mut Candidate,
         succeeds: bool,
         is_safe: bool,
-    ) -> Result<(), Error> {
+    ) -> Result<(), Failure> {
         let Candidate { connection, probe } = server;
         let stopped = match &probe.record {
             Some(record) if succeeds => literal(record.primary.server.as_bytes()),
             _ => "null".to_owned(),
         };
         let sql = format!(
-            "call hatk_claim_v2({}, {}, {}, {}, {stopped}, {is_safe})",
+            "call hatk_claim_v2({}, {}, {}, {}, {stopped}, {is_safe}, {})",
             literal(&probe.witness),
             self.runtime.random() >> 1,
             literal(probe.identity.server.as_bytes()),
             literal(probe.identity.cluster.as_bytes()),
+            probe.restoring.unwrap_or(Restore::INCOMPLETE),
         );
         connection.query(operation, &sql).await?;
         *probe = Probe::read(&mut connection.query(operation, "call hatk_probe_v2()").await?)?;
@@ -187,19 +230,20 @@ impl Dialer {
         }
         let named = Vec::from_iter(writable.iter().map(|it| (it.connection.endpoint.to_string(), &it.probe)));
         primary::refuse_strangers(operation, &named)?;
-        primary::rank(&mut writable, |it| &it.probe);
+        writable.sort_by_key(|it| primary::rank(&it.probe));
         Ok(Found { writable, read_only })
     }
 
     async fn ask_servers(&self, operation: &'static str) -> Result<Vec<Result<Candidate, Error>>, Error> {
-        let MysqlConfig { endpoints, connect_timeout, .. } = &self.servers.config;
+        let MysqlConfig { endpoints, connect_timeout, .. } = &*self.servers.config;
         let password = self.password(operation).await?;
         let resolved = join_all(endpoints.iter().map(|endpoint| self.addresses(operation, endpoint))).await;
         let (mut questions, mut answers) = (Vec::new(), Vec::new());
         for (endpoint, addresses) in endpoints.iter().zip(resolved) {
             let ask = |address: Option<SocketAddr>| {
                 let server = address.map_or_else(|| endpoint.to_string(), |address| address.to_string());
-                Question::new(server, Box::pin(self.probe(operation, endpoint, address, password.as_ref())))
+                let target = Target { endpoint: endpoint.clone(), address, password: password.clone() };
+                Question::new(server, Box::pin(self.probe(operation, target)))
             };
             match addresses {
                 Ok(addresses) => questions.extend(addresses.into_iter().map(ask)),
@@ -250,177 +294,44 @@ impl Dialer {
         unavailable(operation, reasons.join("; "))
     }
 
-    async fn probe(
-        &self,
-        operation: &'static str,
-        endpoint: &Endpoint,
-        address: Option<SocketAddr>,
-        password: Option<&Secret>,
-    ) -> Result<Candidate, Error> {
-        let mut connection = self.connect(operation, endpoint, address, password).await?;
+    async fn probe(&self, operation: &'static str, target: Target) -> Result<Candidate, Error> {
+        let mut connection = self.connector.connect(operation, target).await?;
         self.servers.config.password.iter().for_each(PasswordSource::accepted);
         let probe = match connection.query(operation, "call hatk_probe_v2()").await {
             Err(failure) if failure.lacks_schema() => {
-                let query = "select version(), @@max_allowed_packet, @@read_only not in ('0', 'OFF')";
-                Probe::of_server(&mut connection.query(operation, query).await?)?
+                self.probe_bare(operation, &mut connection, &failure).await?
             }
             answer => Probe::read(&mut answer?)?,
         };
         if !is_supported(&probe.version) {
-            return Err(Error::new(ErrorKind::Incompatible, operation).on(At(endpoint)).because(
+            return Err(Error::new(ErrorKind::Incompatible, operation).on(At(&connection.endpoint)).because(
                 format_args!(
                     "its version is {:?}; use MySQL 8 or MariaDB 10.6, or a later one",
                     probe.version
                 ),
             ));
         }
-        connection.packet_max = usize::try_from(probe.packet_max).unwrap_or(PACKET_MAX);
+        connection.packet_max = probe.packet_max;
         Ok(Candidate { connection, probe })
     }
 
-    async fn connect(
+    /// Probes a server that lacks a part of the store. A proxy would send a `select` to a replica.
+    async fn probe_bare(
         &self,
         operation: &'static str,
-        endpoint: &Endpoint,
-        address: Option<SocketAddr>,
-        password: Option<&Secret>,
-    ) -> Result<Connection, Error> {
-        let config = &self.servers.config;
-        let options = OptsBuilder::default()
-            .pass(password.map(Secret::expose))
-            .db_name(Some(&config.database))
-            .prefer_socket(false)
-            // Without these two, the library would ask the server for them.
-            .max_allowed_packet(Some(PACKET_MAX))
-            .wait_timeout(Some(WAIT_TIMEOUT as usize));
-        let relayed = CancellationToken::new();
-        let close = relayed.clone().drop_guard();
-        let login = async {
-            let (Endpoint::Host { name, .. }, Some(address)) = (endpoint, address) else {
-                let options = options.user(Some(&config.user)).socket(Some(endpoint.to_string()));
-                return Ok(Conn::new(options)
-                    .await
-                    .map_err(|error| Failure::of(operation, endpoint, error))?);
-            };
-            let client = config.tls.for_connection();
-            let client = client.map_err(|error| {
-                Error::new(ErrorKind::Denied, operation).on(error.subject()).because(error.reason())
-            })?;
-            let target = Target { host: name, address, tls: &config.tls, client: client.as_ref(), password };
-            self.log_in_by_relay(operation, endpoint, options, target, relayed).await
-        };
-        let Some(conn) = within(&*self.runtime, config.connect_timeout, Box::pin(login)).await else {
-            let reason = format_args!("no login within {:?}; is the server running?", config.connect_timeout);
-            return Err(unavailable(operation, reason).on(At(endpoint)));
-        };
-        let mut connection = Connection {
-            conn: conn?,
-            _close: close,
-            endpoint: endpoint.clone(),
-            runtime: Arc::clone(&self.runtime),
-            timeout: config.timeout,
-            packet_max: PACKET_MAX,
-        };
-        connection.prepare(operation).await?;
-        Ok(connection)
-    }
-
-    /// Logs in, and leaves a task that carries the connection until `relayed` is cancelled.
-    async fn log_in_by_relay(
-        &self,
-        operation: &'static str,
-        endpoint: &Endpoint,
-        options: OptsBuilder,
-        target: Target<'_>,
-        relayed: CancellationToken,
-    ) -> Result<Conn, Error> {
-        let no_port = |error| unavailable(operation, format_args!("cannot listen on loopback: {error}"));
-        let relay = Relay::listen().await.map_err(no_port)?;
-        let own = relay.address().map_err(no_port)?;
-        let options = options.user(Some(relay.user(&self.servers.config.user)));
-        let options =
-            options.ip_or_hostname(own.ip().to_string()).tcp_port(own.port()).resolved_ips(Some([own.ip()]));
-        let carry = async {
-            let refused =
-                |Refusal { kind, reason }| Error::new(kind, operation).on(At(endpoint)).because(reason);
-            let link = relay.log_in(target).await.map_err(refused)?;
-            let task = async move { _ = relayed.run_until_cancelled(link.run()).await };
-            self.runtime.spawn("mysql-relay", Box::pin(task));
-            Ok::<_, Error>(())
-        };
-        let log_in =
-            async { Ok(Conn::new(options).await.map_err(|error| Failure::of(operation, endpoint, error))?) };
-        Ok(tokio::try_join!(biased; carry, log_in)?.1)
-    }
-}
-
-impl Connection {
-    /// Sends `sql`, and reads all its results. After a failure without an answer, drop the connection.
-    pub(crate) async fn query(&mut self, operation: &'static str, sql: &str) -> Result<Results, Failure> {
-        let Self { conn, endpoint, runtime, timeout, packet_max, .. } = self;
-        if sql.len() >= *packet_max {
-            return Err(Failure::unsent(
-                Error::new(ErrorKind::TooLarge, operation).on(At(&*endpoint)).because(format_args!(
-                    "the request has {} bytes; raise max_allowed_packet from {packet_max}",
-                    sql.len()
-                )),
-            ));
-        }
-        let mut sets = VecDeque::new();
-        let mut has_rows = false;
-        let sent = runtime.now();
-        let read = async {
-            let mut answer = conn.query_iter(sql).await?;
-            while !answer.is_empty() {
-                let mut rows = Vec::new();
-                while let Some(row) = answer.next().await? {
-                    has_rows = true;
-                    rows.push(Row::new(operation, row.unwrap()));
-                }
-                sets.push_back(rows);
-            }
-            // An error behind a result leaves the answer empty, and only a further read returns it.
-            answer.next().await.map(drop)
-        };
-        match within(&**runtime, *timeout, Box::pin(read)).await {
-            Some(Ok(())) => Ok(Results { operation, sent, sets }),
-            Some(Err(error)) => {
-                let mut failure = Failure::of(operation, endpoint, error);
-                // A procedure sends its first row after its commit.
-                failure.is_refusal &= !has_rows;
-                Err(failure)
-            }
-            None => {
-                let reason =
-                    format_args!("no answer within {timeout:?}; check the server's load and its log");
-                Err(Failure::unanswered(unavailable(operation, reason).on(At(&*endpoint))))
-            }
-        }
-    }
-
-    /// Overrides the defaults of the server that would change what the procedures do.
-    async fn prepare(&mut self, operation: &'static str) -> Result<(), Error> {
-        // A call that this process has given up stops waiting for its lock soon afterwards.
-        let lock_wait = self.timeout.as_secs() + 1;
-        let settings = format!(
-            "set autocommit = 1, completion_type = 0, sql_safe_updates = 0, sql_mode = '', \
-             sql_select_limit = 18446744073709551615, time_zone = '+00:00', wait_timeout = {WAIT_TIMEOUT}, \
-             innodb_lock_wait_timeout = {lock_wait}, lock_wait_timeout = {lock_wait}"
-        );
-        self.query(operation, &settings).await?;
-        Ok(())
-    }
-
-    /// Creates the tables and the procedures that are missing.
-    async fn install(&mut self, operation: &'static str, may_install: bool) -> Result<Probe, Error> {
-        if !may_install {
-            return Err(Error::new(ErrorKind::Incompatible, operation).on(At(&self.endpoint)).because(
-                "the store is not installed or not granted to this user, and the url has migrate=no; \
-                 run the output of `hactl mysql-schema`, and then that of `hactl mysql-schema --account USER`",
-            ));
-        }
-        schema::install(self, operation).await.map_err(|failure| not_installed(operation, failure))?;
-        Probe::read(&mut self.query(operation, "call hatk_probe_v2()").await?)
+        connection: &mut Connection,
+        cause: &Failure,
+    ) -> Result<Probe, Error> {
+        let variables = "show global variables where variable_name in \
+                         ('version', 'max_allowed_packet', 'read_only', 'innodb_read_only')";
+        let mut probe = Probe::of_server(&mut connection.query(operation, variables).await?)?;
+        let rows = connection.query(operation, r"show tables like 'hatk\_%'").await?.rows()?;
+        let tables: Vec<_> = rows.into_iter().map(|mut row| row.bytes()).collect::<Result<_, _>>()?;
+        // An installation creates that table first, and a dump last.
+        let is_partial = !tables.iter().any(|table| table == b"hatk_store")
+            && (!tables.is_empty() || self.servers.has_seen_store.load(Ordering::Relaxed));
+        probe.restoring = (is_partial || cause.lacks_table()).then_some(Restore::INCOMPLETE);
+        Ok(probe)
     }
 }
 
@@ -435,9 +346,9 @@ impl Candidate {
 }
 
 /// The server names only the privilege that the installation lacks, which a plain user does not need.
-fn not_installed(operation: &'static str, failure: Failure) -> Error {
+fn not_installed(operation: &'static str, failure: Failure) -> Failure {
     if failure.error.kind() != ErrorKind::Denied {
-        return failure.error;
+        return failure;
     }
     let reason = "the store is not installed or its procedures are not granted to this user, who may not install \
                   it; run the output of `hactl mysql-schema`, and then that of `hactl mysql-schema --account USER`";
@@ -445,6 +356,7 @@ fn not_installed(operation: &'static str, failure: Failure) -> Error {
         .on(failure.error.subject())
         .because(reason)
         .with_source(failure.error)
+        .into()
 }
 
 fn is_supported(version: &str) -> bool {

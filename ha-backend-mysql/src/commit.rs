@@ -7,15 +7,15 @@ use std::sync::{Arc, Mutex};
 
 use ha_core::backend::{self, Attempt, Batcher, CommitProtocol, OpSlot, OpSlots, lock};
 use ha_core::runtime::Instant;
-use ha_core::spi::{Committed, Conflict, Lineage, Order, Outcome, Page, Revision, Stamp, Txn};
+use ha_core::spi::{Committed, Conflict, Lineage, Listing, Order, Outcome, Page, Revision, Stamp, Txn};
 use ha_core::{Error, ErrorKind};
 
 use crate::backend::MysqlSession;
 use crate::call::Results;
 use crate::error::{Failure, malformed, unavailable};
-use crate::page;
 use crate::session::{SessionInner, State};
 use crate::txn::{self, Batch};
+use crate::{page, read};
 
 const COMMIT: &str = "commit";
 /// A call takes no further transaction beyond this size, which is below any usual `max_allowed_packet`.
@@ -113,8 +113,12 @@ impl CommitProtocol for MysqlSession {
             }
             _ => (read.collection.clone(), read.page.clone()),
         });
-        let reads = crate::read::pages(&self.inner, &Vec::from_iter(pages)).await?;
-        Ok(Committed::new(revision, txn::stamps(&plan.txn, revision), reads, self.inner.lineage()))
+        let mut reads = read::pages(&self.inner, &Vec::from_iter(pages)).await?;
+        let (taken, items) =
+            backend::recall_take(&plan.txn, revision, |keys| read::entries(&self.inner, keys)).await?;
+        let lineage = self.inner.lineage();
+        reads.extend(items.map(|items| Listing::new(items, false, revision, lineage)));
+        Ok(backend::committed(&plan.txn, revision, taken, reads, lineage))
     }
 
     async fn undo(self: &Arc<Self>, created: &Stamp) -> Result<(), Error> {
@@ -171,7 +175,7 @@ async fn send_call(session: &SessionInner, slot: OpSlot, parts: &[Part]) -> Vec<
 }
 
 fn after_failure(txn: &Txn, failure: Failure) -> Result<Attempt, Error> {
-    if !failure.is_refusal && !txn.operations().is_empty() {
+    if !failure.is_refusal && (!txn.operations().is_empty() || txn.choice().is_some()) {
         return Ok(Attempt::Unknown(failure.error));
     }
     if failure.error.is_transient() && !failure.error.is_store_full() {
@@ -199,25 +203,38 @@ fn decide(
     };
     let failed = String::from_utf8(row.optional_bytes()?.unwrap_or_default()).unwrap_or_default();
     let failed: Vec<usize> = failed.split(',').filter_map(|step| step.parse().ok()).collect();
-    let read_at = if batch.pages.is_empty() {
+    let taken = batch.taken(&mut row)?;
+    let items = Vec::from_iter(taken.iter().map(|it| it.items));
+    let read_at = if batch.pages.is_empty() && items.iter().all(|count| *count == 0) {
         state
     } else {
         session.learn(COMMIT, results.sent, &mut results.row()?)?
     };
-    let mut pages = batch.pages.rows(&mut results)?.into_iter();
+    let mut pages = batch.pages.of_commit(&mut results, state.revision, &items)?;
+    let mut takes = taken.into_iter().zip(pages.split_off(pages.len() - items.len()));
+    let mut pages = pages.into_iter();
     let mut attempts = Vec::with_capacity(parts.len());
     for (at, Part { plan: Plan { txn, .. }, .. }) in parts.iter().enumerate() {
         let reads = txn
             .reads()
             .iter()
             .zip(&mut pages)
-            .map(|(it, rows)| page::listing(&it.collection, &it.page, rows, read_at));
-        let reads = reads.collect::<Result<_, _>>()?;
+            .map(|(it, rows)| page::listing(&it.collection, &it.page, &rows, read_at));
+        let mut reads: Vec<_> = reads.collect::<Result<_, _>>()?;
+        let mut operations = Vec::new();
+        if let Some(take) = txn.choice()
+            && let Some((taken, rows)) = takes.next()
+        {
+            operations = taken.operations;
+            if taken.items > 0 {
+                let items = page::entries(&take.wanted().items, &rows)?;
+                reads.push(Listing::new(items, false, read_at.revision, read_at.lineage));
+            }
+        }
         attempts.push(if has_bit(refused, at) {
             refusal(txn, batch.conflicts(at, &failed), state)
         } else {
-            let committed =
-                Committed::new(state.revision, txn::stamps(txn, state.revision), reads, state.lineage);
+            let committed = backend::committed(txn, state.revision, operations, reads, state.lineage);
             Ok(Attempt::Decided(Outcome::Committed(committed)))
         });
     }

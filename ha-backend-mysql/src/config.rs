@@ -37,7 +37,7 @@ pub struct MysqlConfig {
     pub(crate) migrates: bool,
     /// The least time for which grants are held back after a rollback.
     pub(crate) hold: Duration,
-    /// The longest pause between two polls of the watches.
+    /// The longest pause between two polls of the watches, where they cannot share a wait.
     pub(crate) poll: Duration,
     pub(crate) timeout: Duration,
     pub(crate) connect_timeout: Duration,
@@ -75,6 +75,12 @@ impl MysqlConfig {
                 "it is not a url of MySQL or MariaDB; write it like mysql://user@host/database",
             ));
         }
+        if url.option("read_default_file").is_some() || url.option("read_default_group").is_some() {
+            return Err(refuse(
+                "no file of options is read, and it may ask for TLS; remove read_default_file and \
+                 read_default_group, and write its ssl-ca like mysql://user@host/database?ssl_ca=/etc/ca.pem",
+            ));
+        }
         let options = UrlOptions::new(url, &[OPTIONS, tls::OPTIONS, IGNORED].concat())?;
         let user =
             url.user().ok_or_else(|| refuse("it names no user; write it like mysql://user@host/database"))?;
@@ -82,12 +88,17 @@ impl MysqlConfig {
         if database.is_empty() {
             return Err(refuse("it names no database; write it like mysql://user@host/database"));
         }
-        let endpoints = match options.text("unix_socket") {
+        let endpoints: Vec<_> = match options.text("unix_socket") {
             Some(path) => vec![Endpoint::Socket(path.to_owned())],
             None => {
                 url.addresses().map(|(name, port)| Endpoint::Host { name: name.to_owned(), port }).collect()
             }
         };
+        if endpoints.is_empty() {
+            return Err(refuse(
+                "it names no server; write it like mysql://user@host/database, or add unix_socket=/path",
+            ));
+        }
         let failovers = [("auto", Failover::Auto), ("async", Failover::Async), ("none", Failover::None)];
         let failover = options.choice("failover", &failovers)?.unwrap_or(Failover::Auto);
         if failover == Failover::None && endpoints.len() > 1 {
@@ -169,14 +180,19 @@ mod tests {
 
     #[test]
     fn a_socket_takes_the_place_of_the_host() {
-        let config = config("MariaDB://app@localhost/app?unix_socket=/run/mysqld/mysqld.sock").unwrap();
-        assert_eq!(config.endpoints, [Endpoint::Socket("/run/mysqld/mysqld.sock".into())]);
+        for start in ["MariaDB://app@localhost", "mysql+pymysql://app@", "mysql2://app:@localhost"] {
+            let config = config(&format!("{start}/app?unix_socket=/run/mysqld/mysqld.sock")).unwrap();
+            assert_eq!(config.endpoints, [Endpoint::Socket("/run/mysqld/mysqld.sock".into())]);
+            assert!(config.user == "app" && config.password.is_none());
+        }
     }
 
     #[test]
     fn a_mistake_is_named_without_the_password() {
         for (rest, words) in [
             ("db", "no database"),
+            ("/app", "unix_socket="),
+            ("db/app?read_default_group=tripleo&read_default_file=/etc/my.cnf", "?ssl_ca="),
             ("db/app?pol=1s", "pol"),
             ("db/app?poll=0s", "above zero"),
             ("db/app?failover=sync", "async or none"),

@@ -19,19 +19,22 @@
 //!
 //! `tls` (default), `tls-ring` and `tls-own-provider` choose [the provider of TLS](ha_core::tls).
 
-// From the bottom up: `config` and `error`; `primary` and `client` find the server to use, and `pool` keeps
-// connections to it; `session` sends a `call`; `txn` and `page` encode its arguments; `commit`, `read`
-// and `watch` implement the contract, and `backend` puts them together. `sql/` has the server's half.
+// From the bottom up: `config` and `error`; `relay` and `login` open a `connection`; `primary` and
+// `client` find the server to use, and `pool` keeps connections to it; `session` sends a `call`; `txn`, `take`
+// and `page` encode its arguments; `commit`, `read` and `watch` with its `wait` implement the contract, and
+// `backend` puts them together. `sql/` has the server's half.
 
 mod backend;
 mod call;
 mod client;
 mod commit;
 mod config;
+mod connection;
 mod error;
 mod examine;
 #[cfg(test)]
 mod fuzz_test;
+mod login;
 mod page;
 mod pool;
 mod primary;
@@ -39,8 +42,10 @@ mod read;
 mod relay;
 mod schema;
 mod session;
+mod take;
 mod tls;
 mod txn;
+mod wait;
 mod watch;
 
 pub use backend::MysqlBackend;

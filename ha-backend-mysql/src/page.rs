@@ -8,91 +8,137 @@ use ha_core::backend::SessionNumber;
 use ha_core::spi::{Collection, Entry, Listing, Name, Order, Page, Revision, Stamp, WatchTarget};
 
 use crate::call::{Call, Data, Results, Row, bigint};
+use crate::error::malformed;
 use crate::session::State;
 
-const BY_NAME: u8 = 0;
-const OLDEST: u8 = 1;
-const NEWEST: u8 = 2;
 /// As the `up_to` of a read-back, the revision of its commit.
 const UP_TO_COMMIT: i64 = -1;
+/// From this number of pages on, the server first tries to send all their collections in one result.
+const SHARED_MIN: usize = 4;
 
 /// The pages of one call.
 ///
-/// A page costs the server a statement, and all single entries share one. Gain: a runner that
-/// prefetches does 2.5 times as many items in `bench mysql`.
+/// A page costs the server a statement, and all single entries share one. So do many small collections. Gain in
+/// `bench mysql`: 2.5 times the items of a runner that prefetches, and 1.6 times the rate of 64 locks.
 #[derive(Debug, Default)]
 pub(crate) struct Pages {
     /// The ranges of the place and the name of each single entry.
     wanted: Vec<[i64; 4]>,
-    /// For each other page its kind, its most entries, its `up_to`, and the lengths of its place and its
+    /// The range of the place of each other page.
+    places: Vec<[i64; 2]>,
+    /// For each of those its kind, its most entries, its `up_to`, and the lengths of its place and its
     /// name, as decimal numbers of a fixed width. The place and the name follow.
     pages: Vec<u8>,
-    /// For each page that was added, whether it is a single entry.
-    is_single: Vec<bool>,
+    /// The order and the most entries of all that were added.
+    added: Vec<(Order, usize)>,
 }
 
 impl Pages {
     /// Asks for one entry beyond the limit, which shows whether more follow.
     pub(crate) fn add(&mut self, data: &mut Data<'_>, collection: &Collection, page: &Page) {
-        let most = page.limit() + 1;
-        match page.order() {
-            Order::Only { name } => self.add_single(data, collection, name),
-            Order::Name { after } => self.add_page(&data.place(collection), BY_NAME, most, 0, after.as_ref()),
-            Order::Newest { up_to } => {
-                let up_to = up_to.map_or(UP_TO_COMMIT, |it| bigint(it.as_u64()));
-                self.add_page(&data.place(collection), NEWEST, most, up_to, None);
-            }
-            _ => self.add_page(&data.place(collection), OLDEST, most, 0, None),
-        }
+        self.add_first(data, collection, page.order().clone(), page.limit() + 1);
     }
 
     /// Asks for all of `target`.
     pub(crate) fn add_whole(&mut self, data: &mut Data<'_>, target: &WatchTarget) {
-        match parts(target) {
-            (collection, Some(name)) => self.add_single(data, collection, name),
-            (collection, None) => self.add_page(&data.place(collection), BY_NAME, i32::MAX as usize, 0, None),
-        }
+        let (collection, name) = parts(target);
+        let order = name.map_or(Order::Name { after: None }, |name| Order::Only { name: name.clone() });
+        self.add_first(data, collection, order, i32::MAX as usize);
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.is_single.is_empty()
+        self.added.is_empty()
     }
 
     /// Adds the last arguments of a call.
     pub(crate) fn complete(&self, call: Call, data: &Data<'_>) -> Call {
-        call.rows(&self.wanted).bytes(&self.pages).bytes(data.as_bytes())
+        let places = if self.may_share() { &self.places[..] } else { &[] };
+        call.rows(&self.wanted).rows(places).bytes(&self.pages).bytes(data.as_bytes())
     }
 
-    /// Takes the rows of each page, in the order in which the pages were added.
-    pub(crate) fn rows(&self, results: &mut Results) -> Result<Vec<Vec<Row>>, Error> {
-        let mut singles = BTreeMap::new();
-        if !self.wanted.is_empty() {
-            for mut row in results.rows()? {
-                singles.insert(row.last_number()?, row);
+    /// Takes the entries of each page of a read, in the order in which the pages were added.
+    pub(crate) fn of_read(&self, results: &mut Results) -> Result<Vec<Vec<StoredEntry>>, Error> {
+        self.of_commit(results, Revision::new(u64::MAX), &[])
+    }
+
+    /// The same for a commit at `revision`. A page follows for each of its takes, which has claimed so many `items`.
+    pub(crate) fn of_commit(
+        &self,
+        results: &mut Results,
+        revision: Revision,
+        items: &[u64],
+    ) -> Result<Vec<Vec<StoredEntry>>, Error> {
+        let has_singles = !self.wanted.is_empty() || items.iter().any(|count| *count > 0);
+        let mut singles = if has_singles { by_number(results.rows()?)? } else { BTreeMap::new() };
+        let is_shared = self.may_share() && results.row()?.number()? != 0;
+        let mut shared = if is_shared { by_number(results.rows()?)? } else { BTreeMap::new() };
+        let [mut single, mut other] = [0_u64; 2];
+        let mut pages = Vec::new();
+        for (order, most) in &self.added {
+            pages.push(if matches!(order, Order::Only { .. }) {
+                single += 1;
+                singles.remove(&single).unwrap_or_default()
+            } else if is_shared {
+                other += 1;
+                first(shared.remove(&other).unwrap_or_default(), order, *most, revision)
+            } else {
+                results.rows()?.iter_mut().map(StoredEntry::read).collect::<Result<_, _>>()?
+            });
+        }
+        for count in items {
+            single = single.saturating_add(*count);
+            let later = singles.split_off(&single.saturating_add(1));
+            pages.push(std::mem::replace(&mut singles, later).into_values().flatten().collect());
+        }
+        Ok(pages)
+    }
+
+    fn may_share(&self) -> bool {
+        self.places.len() >= SHARED_MIN
+    }
+
+    fn add_first(&mut self, data: &mut Data<'_>, collection: &Collection, order: Order, most: usize) {
+        match &order {
+            Order::Only { name } => self.wanted.push(data.add_key(collection, name)),
+            order => {
+                let (kind, up_to, after) = match order {
+                    Order::Name { after } => (0, 0, after.as_ref().map_or("", Name::as_str)),
+                    Order::Newest { up_to } => (2, up_to.map_or(UP_TO_COMMIT, |it| bigint(it.as_u64())), ""),
+                    _ => (1, 0, ""),
+                };
+                let place = data.place(collection);
+                let numbers = format!("{kind}{most:010}{up_to:019}{:04}{:03}", place.len(), after.len());
+                self.pages.extend([numbers.as_bytes(), &place, after.as_bytes()].concat());
+                self.places.push(data.add_place(collection));
             }
         }
-        let mut number = 0;
-        let rows_of = |is_single: &bool| {
-            if !is_single {
-                return results.rows();
-            }
-            number += 1;
-            Ok(Vec::from_iter(singles.remove(&number)))
-        };
-        self.is_single.iter().map(rows_of).collect()
+        self.added.push((order, most));
     }
+}
 
-    fn add_single(&mut self, data: &mut Data<'_>, collection: &Collection, name: &Name) {
-        self.wanted.push(data.add_key(collection, name));
-        self.is_single.push(true);
+/// Groups the entries in `rows` by the number in their last column.
+fn by_number(rows: Vec<Row>) -> Result<BTreeMap<u64, Vec<StoredEntry>>, Error> {
+    let mut entries = BTreeMap::<_, Vec<_>>::new();
+    for mut row in rows {
+        entries.entry(row.last_number()?).or_default().push(StoredEntry::read(&mut row)?);
     }
+    Ok(entries)
+}
 
-    fn add_page(&mut self, place: &[u8], kind: u8, most: usize, up_to: i64, after: Option<&Name>) {
-        let name = after.map_or("", Name::as_str);
-        let numbers = format!("{kind}{most:010}{up_to:019}{:04}{:03}", place.len(), name.len());
-        self.pages.extend([numbers.as_bytes(), place, name.as_bytes()].concat());
-        self.is_single.push(false);
+/// Makes a page of a whole collection, as the server does for a large one.
+fn first(mut entries: Vec<StoredEntry>, order: &Order, most: usize, newest: Revision) -> Vec<StoredEntry> {
+    entries.sort_by(|one, other| one.name.cmp(&other.name));
+    match order {
+        Order::Name { after } => entries.retain(|entry| Some(&entry.name) > after.as_ref()),
+        Order::Newest { up_to } => {
+            entries.retain(|entry| entry.created <= up_to.unwrap_or(newest));
+            entries.sort_by_key(|entry| entry.created);
+            entries.reverse();
+        }
+        _ => entries.sort_by_key(|entry| entry.created),
     }
+    entries.truncate(most);
+    entries
 }
 
 /// The collection of `target`, and the name of its entry if it has only one.
@@ -107,18 +153,17 @@ pub(crate) fn parts(target: &WatchTarget) -> (&Collection, Option<&Name>) {
 pub(crate) fn listing(
     collection: &Collection,
     page: &Page,
-    rows: Vec<Row>,
+    stored: &[StoredEntry],
     state: State,
 ) -> Result<Listing, Error> {
-    let mut entries = entries(collection, rows)?;
+    let mut entries = entries(collection, stored)?;
     let has_more = entries.len() > page.limit();
     entries.truncate(page.limit());
     Ok(Listing::new(entries, has_more, state.revision, state.lineage))
 }
 
-pub(crate) fn entries(collection: &Collection, rows: Vec<Row>) -> Result<Vec<Entry>, Error> {
-    let read = |mut row: Row| StoredEntry::read(&mut row)?.entry(collection).ok_or_else(|| row.malformed());
-    rows.into_iter().map(read).collect()
+pub(crate) fn entries(collection: &Collection, stored: &[StoredEntry]) -> Result<Vec<Entry>, Error> {
+    stored.iter().map(|it| it.entry(collection).ok_or_else(|| malformed("read entries"))).collect()
 }
 
 /// The columns of an entry, without its collection.

@@ -1,10 +1,11 @@
 //! The connections of one session.
 //!
-//! A session has one call of each kind under way at most: commits, listings, polls and renewals. So an
-//! idle session keeps one or two connections, and a busy one four.
+//! A session has one call of each kind under way at most: commits, listings, polls and renewals. It has
+//! up to two waits. So an idle session keeps one or two connections, and a busy one six.
 
 use std::pin::pin;
-use std::sync::{Arc, Mutex};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use ha_core::Error;
@@ -12,11 +13,14 @@ use ha_core::backend::lock;
 use ha_core::runtime::Instant;
 use tokio::sync::{Notify, oneshot};
 
-use crate::client::{Connection, Dialer};
+use crate::client::Dialer;
+use crate::connection::Connection;
 use crate::error::unavailable;
 
 /// A connection is closed after this time without use, before a proxy or a firewall forgets it.
 const IDLE_MAX: Duration = Duration::from_secs(20);
+/// The least time between two logins for a spare connection.
+const SPARE_EVERY: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub(crate) struct Pool {
@@ -24,11 +28,19 @@ pub(crate) struct Pool {
     /// Each with the time of its last use. The latest is last.
     idle: Mutex<Vec<(Instant, Connection)>>,
     returned: Notify,
+    spare_dialed: Mutex<Option<Instant>>,
+    is_closed: AtomicBool,
 }
 
 impl Pool {
     pub(crate) fn new(dialer: Dialer) -> Arc<Self> {
-        Arc::new(Self { dialer, idle: Mutex::default(), returned: Notify::new() })
+        Arc::new(Self {
+            dialer,
+            idle: Mutex::default(),
+            returned: Notify::new(),
+            spare_dialed: Mutex::default(),
+            is_closed: AtomicBool::new(false),
+        })
     }
 
     /// Takes the first connection that becomes available, a new one or a returned one. So a renewal
@@ -52,7 +64,29 @@ impl Pool {
         }
     }
 
+    /// Takes an idle connection if another one remains, so that a renewal needs no login. Otherwise it dials
+    /// one for the next time.
+    pub(crate) fn spare(self: &Arc<Self>) -> Option<Connection> {
+        let now = self.dialer.runtime.now();
+        {
+            let mut idle = self.idle();
+            // Not the latest, so that two connections take turns and neither grows old.
+            if let Some(at) = idle.len().checked_sub(2) {
+                return Some(idle.remove(at).1);
+            }
+        }
+        let mut dialed = lock(&self.spare_dialed);
+        if dialed.is_none_or(|at| now >= at + SPARE_EVERY) {
+            *dialed = Some(now);
+            drop(self.dial("wait for a change"));
+        }
+        None
+    }
+
     pub(crate) fn put(&self, connection: Connection) {
+        if self.is_closed.load(Ordering::Relaxed) {
+            return;
+        }
         lock(&self.idle).push((self.dialer.runtime.now(), connection));
         self.returned.notify_waiters();
     }
@@ -62,14 +96,25 @@ impl Pool {
         lock(&self.idle).clear();
     }
 
+    /// Closes the idle connections, and waits briefly until the server knows.
+    pub(crate) async fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+        self.clear();
+        self.dialer.connector.finish().await;
+    }
+
     fn pop(&self) -> Option<Connection> {
+        self.idle().pop().map(|(_, connection)| connection)
+    }
+
+    fn idle(&self) -> MutexGuard<'_, Vec<(Instant, Connection)>> {
         let now = self.dialer.runtime.now();
         let mut idle = lock(&self.idle);
         idle.retain(|(since, _)| now < *since + IDLE_MAX);
-        idle.pop().map(|(_, connection)| connection)
+        idle
     }
 
-    /// Dials in a task, which outlives its caller. The server blocks a host that abandons many logins.
+    /// Dials in a task, which outlives its caller. A connection that nobody awaits joins the idle ones.
     fn dial(self: &Arc<Self>, operation: &'static str) -> oneshot::Receiver<Result<Connection, Error>> {
         let (sender, dialed) = oneshot::channel();
         let dialer = self.dialer.clone();

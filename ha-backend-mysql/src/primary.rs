@@ -11,7 +11,7 @@ use ha_core::backend::LiveTtls;
 use ha_core::spi::{Risk, RiskKind};
 use ha_core::{Error, ErrorKind};
 
-use crate::call::Results;
+use crate::call::{Results, Row};
 use crate::config::{Failover, MysqlConfig};
 use crate::error::unavailable;
 
@@ -45,7 +45,7 @@ pub(crate) struct Record {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Probe {
     pub(crate) version: String,
-    pub(crate) packet_max: u64,
+    pub(crate) packet_max: usize,
     pub(crate) is_read_only: bool,
     /// When the server took the store over, if the store names it.
     pub(crate) named_since: Option<u64>,
@@ -53,6 +53,8 @@ pub(crate) struct Probe {
     pub(crate) promotions: u64,
     /// The `server` of its witness. It is empty if the server lacks the store.
     pub(crate) witness: Vec<u8>,
+    /// The mark of a restore that seems to be under way.
+    pub(crate) restoring: Option<u64>,
     pub(crate) record: Option<Record>,
     pub(crate) identity: Identity,
     pub(crate) has_binary_log: bool,
@@ -69,22 +71,19 @@ impl Identity {
 }
 
 impl Probe {
-    /// Reads the first result, which a server without the store can answer too.
+    /// Reads the variables of a server without the store.
     pub(crate) fn of_server(results: &mut Results) -> Result<Self, Error> {
-        let mut row = results.row()?;
-        let version = row.text()?;
-        let packet_max = row.number()?;
-        let is_read_only = row.number()? != 0;
-        Ok(Self { version, packet_max, is_read_only, ..Self::default() })
+        Self::default().with_variables(results.rows()?)
     }
 
     pub(crate) fn read(results: &mut Results) -> Result<Self, Error> {
-        let mut probe = Self::of_server(results)?;
+        let mut probe = Self::default();
         let mut row = results.row()?;
         let is_named = row.number()? != 0;
         probe.named_since = is_named.then_some(row.number()?);
         probe.promotions = row.number()?;
         probe.witness = row.bytes()?;
+        probe.restoring = row.optional_number()?;
         if let Some(mut row) = results.rows()?.pop() {
             probe.record = Some(Record {
                 origin: row.number()?,
@@ -93,12 +92,21 @@ impl Probe {
                 is_accepted: row.number()? != 0,
             });
         }
+        probe.with_variables(results.rows()?.into_iter().chain(results.rows()?))
+    }
+
+    fn with_variables(mut self, rows: impl IntoIterator<Item = Row>) -> Result<Self, Error> {
         let mut values = BTreeMap::new();
-        for mut row in results.rows()?.into_iter().chain(results.rows()?) {
+        for mut row in rows {
             values.insert(row.text()?.to_lowercase(), row.text().unwrap_or_default());
         }
-        probe.describe(|name| values.get(name).map_or("", String::as_str));
-        Ok(probe)
+        let value = |name: &str| values.get(name).map_or("", String::as_str);
+        value("version").clone_into(&mut self.version);
+        self.packet_max = value("max_allowed_packet").parse().unwrap_or(usize::MAX);
+        // A reader of Aurora has only the second.
+        self.is_read_only = value("read_only") != "OFF" || value("innodb_read_only") == "ON";
+        self.describe(value);
+        Ok(self)
     }
 
     fn describe<'a>(&mut self, value: impl Fn(&str) -> &'a str) {
@@ -186,15 +194,9 @@ impl Probe {
     }
 }
 
-/// Sorts writable servers, the best first: by their promotions, then the recorded primary, then by their takeover.
-pub(crate) fn rank<T>(servers: &mut [T], probe: impl Fn(&T) -> &Probe) {
-    servers.sort_by_key(|it| {
-        Reverse((
-            probe(it).promotions,
-            probe(it).record.is_some() && probe(it).is_known(),
-            probe(it).named_since,
-        ))
-    });
+/// The rank of a writable server: its promotions, then whether it is the recorded primary, then its takeover.
+pub(crate) fn rank(probe: &Probe) -> impl Ord + use<> {
+    Reverse((probe.promotions, probe.record.is_some() && probe.is_known(), probe.named_since))
 }
 
 /// Refuses writable servers with different stores.

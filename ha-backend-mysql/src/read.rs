@@ -7,8 +7,8 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::backend::{Batcher, Places, SessionNumber};
 use ha_core::spi::{
-    ClockReading, Collection, CollectionNames, CollectionPage, Cursor, Listing, MoveHooks, Name, OpenSession,
-    Page,
+    ClockReading, Collection, CollectionNames, CollectionPage, Cursor, Entry, Key, Listing, MoveHooks, Name,
+    OpenSession, Page,
 };
 
 use crate::call::{Data, bigint};
@@ -71,8 +71,15 @@ pub(crate) async fn pages(
     }
     let (state, mut results) =
         session.ask(pages.complete(session.call(LIST, "read").null().null(), &data)).await?;
-    let answered = requests.iter().zip(pages.rows(&mut results)?);
-    answered.map(|((collection, page), rows)| page::listing(collection, page, rows, state)).collect()
+    let answered = requests.iter().zip(pages.of_read(&mut results)?);
+    answered.map(|((collection, page), rows)| page::listing(collection, page, &rows, state)).collect()
+}
+
+/// One attempt to read the entries that exist at `keys`, in their order.
+pub(crate) async fn entries(session: &SessionInner, keys: Vec<Key>) -> Result<Vec<Entry>, Error> {
+    let requests =
+        Vec::from_iter(keys.iter().map(|key| (key.collection().clone(), Page::only(key.name().clone()))));
+    Ok(pages(session, &requests).await?.into_iter().flat_map(Listing::into_entries).collect())
 }
 
 /// The cursor is the last name of a page.

@@ -1,43 +1,31 @@
-//! Carries a TCP connection of the client library, and supervises its login.
+//! Carries a connection of the client library.
 //!
-//! The library gives the password to any server that asks for it, cannot pin a certificate, and takes no stream
-//! of ours. So it connects to a port on loopback that accepts one connection. The relay does the TLS, reads each
-//! request of the login before the library does, and then copies bytes. ADR 50 has the reasons.
+//! The library gives the password to any server that asks for it, cannot pin a certificate, panics at some
+//! answers, and takes no stream of ours. So it connects to a port on loopback that accepts one connection. The
+//! relay passes on the packets of the [login](crate::login) one by one, and then copies bytes. ADR 50 has the
+//! reasons.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::time::Duration;
 
-use ha_core::tls::TlsClient;
-use ha_core::{ErrorKind, Secret};
-use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::tls::{Tls, fingerprint};
-
-const KEEPALIVE: Duration = Duration::from_secs(30);
 const BUFFER_BYTES: usize = 64 << 10;
 /// No packet of a login comes near this size.
-const PACKET_MAX: usize = 64 << 10;
+const LOGIN_PACKET_MAX: usize = 64 << 10;
+/// The length of a packet that another one continues.
+const CONTINUED: usize = 0xff_ffff;
 
 /// The part of the client's first packet before the user. Alone, it asks for TLS.
-const HEAD_BYTES: usize = 32;
-/// The capability of TLS, in the second byte of the capabilities.
-const HAS_TLS: u8 = 0x08;
+pub(crate) const HEAD_BYTES: usize = 32;
 
 /// The first bytes of the server's packets.
-const OK: u8 = 0x00;
-const MORE: u8 = 0x01;
-const SWITCH: u8 = 0xfe;
-const ERROR: u8 = 0xff;
+pub(crate) const OK: u8 = 0x00;
+pub(crate) const ERROR: u8 = 0xff;
+const END: u8 = 0xfe;
 
-/// The requests of `caching_sha2_password`. It needs the password itself after each restart of the server.
-const CACHED: &[u8] = &[MORE, 3];
-const UNCACHED: &[u8] = &[MORE, 4];
-
-const NATIVE: &str = "mysql_native_password";
-const SHA2: &str = "caching_sha2_password";
+const QUIT: u8 = 0x01;
 
 pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
@@ -51,36 +39,16 @@ pub(crate) struct Relay {
     ticket: String,
 }
 
-/// The server of a login.
-#[derive(Clone, Copy)]
-pub(crate) struct Target<'a> {
-    pub(crate) host: &'a str,
-    pub(crate) address: SocketAddr,
-    pub(crate) tls: &'a Tls,
-    /// `None` for plain text.
-    pub(crate) client: Option<&'a TlsClient>,
-    pub(crate) password: Option<&'a Secret>,
-}
-
-/// Why a login has failed before the server has judged it.
-#[derive(Debug)]
-pub(crate) struct Refusal {
-    pub(crate) kind: ErrorKind,
-    pub(crate) reason: String,
-}
-
 /// Both sides of a connection.
 pub(crate) struct Link {
-    library: Packets<TcpStream>,
-    server: Packets<Box<dyn Stream>>,
-    /// That of the server's certificate; `None` in plain text.
-    fingerprint: Option<String>,
+    pub(crate) library: Packets<TcpStream>,
+    pub(crate) server: Packets<Box<dyn Stream>>,
 }
 
 /// One side. The two number their packets differently, because the library does not see the request for TLS.
-struct Packets<S> {
-    stream: S,
-    number: u8,
+pub(crate) struct Packets<S> {
+    pub(crate) stream: S,
+    pub(crate) number: u8,
 }
 
 impl Relay {
@@ -99,160 +67,152 @@ impl Relay {
         format!("{}{user}", self.ticket)
     }
 
-    /// Carries the login until the server has accepted or refused it. The library then has that answer.
-    pub(crate) async fn log_in(self, target: Target<'_>) -> Result<Link, Refusal> {
-        let server = TcpStream::connect(target.address).await?;
-        server.set_nodelay(true)?;
-        SockRef::from(&server).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE))?;
-        let mut server = Packets { stream: server, number: 0 };
-        let greeting = server.read().await?;
-        let mut library = Packets { stream: self.listener.accept().await?.0, number: 0 };
+    /// Sends the server's `greeting` to the library. Returns that side, and its response without the ticket.
+    pub(crate) async fn greet(self, greeting: &[u8]) -> io::Result<(Packets<TcpStream>, Vec<u8>)> {
+        let mut library = Packets::new(self.listener.accept().await?.0);
         library.stream.set_nodelay(true)?;
-        if greeting.first() == Some(&ERROR) {
-            library.write(&greeting).await?;
-            return Ok(Link { library, server: server.boxed(), fingerprint: None });
-        }
-        let offers_tls =
-            offers_tls(&greeting).ok_or_else(|| io::Error::other("it does not speak MySQL's protocol"))?;
-        library.write(&greeting).await?;
+        library.write(greeting).await?;
         let mut response = library.read().await?;
         let ticket = HEAD_BYTES..HEAD_BYTES + self.ticket.len();
         if response.get(ticket.clone()) != Some(self.ticket.as_bytes()) {
-            return Err(
-                io::Error::other("another process has connected in place of the client library").into()
-            );
+            return Err(io::Error::other("another process has connected in place of the client library"));
         }
         response.drain(ticket);
-        let (server, fingerprint) = match target.client {
-            Some(client) if offers_tls => {
-                response[1] |= HAS_TLS;
-                server.write(&response[..HEAD_BYTES]).await?;
-                let stream =
-                    client.connect(target.host, server.stream).await.map_err(Refusal::of_handshake)?;
-                let fingerprint = fingerprint(stream.server_certificate().unwrap_or_default());
-                target.tls.check_pin(&fingerprint).map_err(Refusal::denied)?;
-                (Packets { stream, number: server.number }.boxed(), Some(fingerprint))
-            }
-            _ if target.tls.is_optional() => (server.boxed(), None),
-            _ => return Err(Refusal::denied("the url asks for TLS, and the server has none")),
-        };
-        let mut link = Link { library, server, fingerprint };
-        link.server.write(&response).await?;
-        link.authenticate(target).await.map(|()| link)
+        Ok((library, response))
     }
 }
 
 impl Link {
     /// Copies bytes until one side closes.
-    pub(crate) async fn run(self) {
-        let (mut library, mut server) = (self.library.stream, self.server.stream);
-        drop(
-            tokio::io::copy_bidirectional_with_sizes(&mut library, &mut server, BUFFER_BYTES, BUFFER_BYTES)
-                .await,
-        );
-    }
-
-    async fn authenticate(&mut self, target: Target<'_>) -> Result<(), Refusal> {
-        let password = target.password.map_or("", Secret::expose);
-        let may_reveal = target.tls.is_trusted() || password.is_empty();
-        loop {
-            let request = self.server.read().await?;
-            let plugin = match &request[..] {
-                [OK | ERROR, ..] => return Ok(self.library.write(&request).await?),
-                [SWITCH, rest @ ..] => {
-                    String::from_utf8_lossy(rest.split(|byte| *byte == 0).next().unwrap_or(rest))
-                }
-                _ => SHA2.into(),
-            };
-            if plugin != NATIVE && !(plugin == SHA2 && may_reveal) {
-                if request != CACHED {
-                    // A server counts abandoned logins against their host, but not wrong passwords.
-                    drop(self.server.write(&[]).await);
-                }
-                return Err(self.refusal(&plugin));
-            }
-            if request == UNCACHED && self.fingerprint.is_some() {
-                // The library does not know of the TLS, and would ask for a key to encrypt the password.
-                self.server.write(&[password.as_bytes(), &[0]].concat()).await?;
-                self.library.write(CACHED).await?;
-                continue;
-            }
-            self.library.write(&request).await?;
-            if request != CACHED {
-                self.server.write(&self.library.read().await?).await?;
-            }
+    pub(crate) async fn copy(&mut self) {
+        let (mut requests, mut to_library) = self.library.stream.split();
+        let (answers, mut to_server) = tokio::io::split(&mut self.server.stream);
+        tokio::select! {
+            _ = tokio::io::copy(&mut requests, &mut to_server) => {}
+            _ = copy_answers(answers, &mut to_library) => {}
         }
-    }
-
-    fn refusal(&self, plugin: &str) -> Refusal {
-        if plugin != SHA2 {
-            return Refusal::denied(format!(
-                "the server asks for a login by {plugin:.40}; give the user {SHA2} or {NATIVE}"
-            ));
-        }
-        let verify = match &self.fingerprint {
-            Some(fingerprint) => format!(
-                "pin its certificate with ssl_fingerprint={fingerprint} if `openssl x509 -noout -fingerprint \
-                 -sha256 -in server-cert.pem` shows that on the server, or verify it with ssl_ca"
-            ),
-            None => "turn its TLS on, and verify it with ssl_ca or ssl_fingerprint".to_owned(),
-        };
-        Refusal::denied(format!(
-            "the server asks for a login by {SHA2}, which could give the password to an impostor; {verify}, or \
-             use unix_socket, or accept that with ssl_mode=preferred"
-        ))
     }
 }
 
+async fn copy_answers(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin) -> io::Result<()> {
+    let mut buffer = Vec::with_capacity(BUFFER_BYTES);
+    let mut answers = Answers::default();
+    while from.read_buf(&mut buffer).await? > 0 && answers.admit(&buffer) {
+        to.write_all(&buffer).await?;
+        buffer.clear();
+    }
+    Ok(())
+}
+
+/// Finds the packets at which the library would panic. It reserves memory for any number of columns, which the
+/// first packet of a result states. It also expects each row to have a byte.
+#[derive(Debug, Default)]
+struct Answers {
+    /// What has arrived of a packet's header and its first byte.
+    head: Vec<u8>,
+    /// The bytes before the next header.
+    rest: usize,
+    is_in_result: bool,
+    is_continued: bool,
+}
+
+impl Answers {
+    /// Follows the next `bytes`. Returns false at a number of columns with eight bytes, and at an empty packet.
+    fn admit(&mut self, mut bytes: &[u8]) -> bool {
+        loop {
+            let skipped = self.rest.min(bytes.len());
+            self.rest -= skipped;
+            let Some((byte, later)) = bytes[skipped..].split_first() else { return true };
+            bytes = later;
+            self.head.push(*byte);
+            let (length, first) = match self.head[..] {
+                [0, 0, 0, _] => (0, None),
+                [low, middle, high, _, first] => (length([low, middle, high]), Some(first)),
+                _ => continue,
+            };
+            self.head.clear();
+            self.rest = length.saturating_sub(1);
+            match first {
+                _ if self.is_continued => {}
+                // Such a packet ends a result.
+                Some(END) if length < 9 || (self.is_in_result && length < CONTINUED) => {
+                    self.is_in_result = false
+                }
+                Some(ERROR) => self.is_in_result = false,
+                Some(OK) => {}
+                None => return false,
+                Some(END) if !self.is_in_result => return false,
+                _ => self.is_in_result = true,
+            }
+            self.is_continued = length == CONTINUED;
+        }
+    }
+}
+
+fn length([low, middle, high]: [u8; 3]) -> usize {
+    usize::from(low) | usize::from(middle) << 8 | usize::from(high) << 16
+}
+
 impl<S: Stream + 'static> Packets<S> {
-    fn boxed(self) -> Packets<Box<dyn Stream>> {
+    pub(crate) fn new(stream: S) -> Self {
+        Self { stream, number: 0 }
+    }
+
+    pub(crate) fn boxed(self) -> Packets<Box<dyn Stream>> {
         Packets { stream: Box::new(self.stream), number: self.number }
     }
 
-    async fn read(&mut self) -> io::Result<Vec<u8>> {
-        let [length @ .., number] = self.stream.read_u32_le().await?.to_le_bytes();
-        let length = length.iter().rev().fold(0, |sum, byte| sum << 8 | usize::from(*byte));
-        if length > PACKET_MAX {
-            return Err(io::Error::other("it does not speak MySQL's protocol"));
+    /// Reads a packet of the login.
+    pub(crate) async fn read(&mut self) -> io::Result<Vec<u8>> {
+        let [bytes @ .., number] = self.stream.read_u32_le().await?.to_le_bytes();
+        if length(bytes) > LOGIN_PACKET_MAX {
+            return Err(foreign_protocol());
         }
         self.number = number.wrapping_add(1);
-        let mut packet = vec![0; length];
+        let mut packet = vec![0; length(bytes)];
         self.stream.read_exact(&mut packet).await.map(|_| packet)
     }
 
-    async fn write(&mut self, packet: &[u8]) -> io::Result<()> {
+    pub(crate) async fn write(&mut self, packet: &[u8]) -> io::Result<()> {
         let length = packet.len().to_le_bytes();
         self.stream.write_all(&[&length[..3], &[self.number], packet].concat()).await?;
         self.number = self.number.wrapping_add(1);
         self.stream.flush().await
     }
+
+    /// Ends the connection so that the server logs no warning. These bytes cannot complete a call that was cut
+    /// off, because a call ends with a parenthesis.
+    pub(crate) async fn quit(&mut self) -> io::Result<()> {
+        self.number = 0;
+        self.write(&[QUIT]).await?;
+        self.stream.shutdown().await
+    }
 }
 
-impl Refusal {
-    fn denied(reason: impl Into<String>) -> Self {
-        Self { kind: ErrorKind::Denied, reason: reason.into() }
+pub(crate) fn foreign_protocol() -> io::Error {
+    io::Error::other("it does not speak MySQL's protocol")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Answers;
+
+    fn admits(packets: &[&[u8]], at_once: usize) -> bool {
+        let framed = |packet: &&[u8]| [&packet.len().to_le_bytes()[..3], &[1], packet].concat();
+        let mut answers = Answers::default();
+        Vec::from_iter(packets.iter().flat_map(framed)).chunks(at_once).all(|bytes| answers.admit(bytes))
     }
 
-    fn of_handshake(error: io::Error) -> Self {
-        if error.kind() != io::ErrorKind::InvalidData || !error.to_string().contains("certificate") {
-            return error.into();
+    #[test]
+    fn a_huge_number_is_refused_only_where_it_counts_columns() {
+        let huge: &[u8] = b"\xfe\xff\xff\xff\xff\xff\xff\xff\x7f";
+        let result: [&[u8]; 5] = [b"\x01", b"\x03def", b"\x00", b"\xfd\x01\0\0a", huge];
+        let end: &[u8] = b"\xfe\0\0\x02\0";
+        for at_once in [1, 3, 100] {
+            assert!(admits(&[&result[..], &result, &[b"\0\0\0\x02\0\0\0"]].concat(), at_once));
+            assert!(admits(&[b"\x01", b"\x03def", end, b"\xfc\x01\0a", end], at_once));
+            assert!(!admits(&[huge], at_once) && !admits(&[b"\x01", b"\x03def", b""], at_once));
+            assert!(!admits(&[&result[..], &[b"\0\0\0\x0a\0\0\0", huge]].concat(), at_once));
         }
-        Self::denied(format!(
-            "{error}; check ssl_ca and ssl_name in the url. The certificate that MySQL generates has no \
-             subjectAltName; pin it with ssl_fingerprint"
-        ))
     }
-}
-
-impl From<io::Error> for Refusal {
-    fn from(error: io::Error) -> Self {
-        Self { kind: ErrorKind::Unavailable, reason: error.to_string() }
-    }
-}
-
-/// Reads the capabilities in the first packet of a server. They follow its version, the id of the connection,
-/// eight bytes of the nonce, and a zero.
-fn offers_tls(greeting: &[u8]) -> Option<bool> {
-    let version_end = greeting.iter().skip(1).position(|byte| *byte == 0)? + 2;
-    Some(greeting.get(version_end + 4 + 8 + 1 + 1)? & HAS_TLS != 0)
 }

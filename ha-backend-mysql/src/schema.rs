@@ -5,14 +5,17 @@
 
 use std::fmt::Write;
 
-use crate::client::Connection;
+use crate::connection::Connection;
 use crate::error::Failure;
+use crate::take;
 
-const FILES: [&str; 5] = [
+const FILES: [&str; 7] = [
     include_str!("sql/tables.sql"),
     include_str!("sql/history.sql"),
     include_str!("sql/sessions.sql"),
+    include_str!("sql/takes.sql"),
     include_str!("sql/commits.sql"),
+    include_str!("sql/waits.sql"),
     include_str!("sql/reads.sql"),
 ];
 
@@ -21,25 +24,47 @@ const MODE: &str = "set session sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITU
 
 const CREATE_IF_MISSING: &str = "create procedure /*!80029 if not exists */ /*M! if not exists */ ";
 
-/// The abbreviations in the files. SQL cannot name a `json_table` once for several statements, and a call of
+/// The abbreviations in the files. SQL cannot name an expression once for several statements, and a call of
 /// a procedure costs as much as a query.
-const ABBREVIATIONS: [(&str, &str); 7] = [
+const ABBREVIATIONS: &[(&str, &str)] = &[
     (
         // MariaDB scans a row from its start for each column, so the long numbers come last.
-        "$steps",
-        "json_table(steps, '$[*]' columns (step for ordinality, $ranges, value_bytes int path '$[4]', \
-         kind int path '$[5]', part int path '$[6]', created bigint path '$[7]', modified bigint path '$[8]')) s",
+        "$step",
+        "'$[*]' columns ($of_key, value_bytes int path '$[4]', kind int path '$[5]', part int path '$[6]', \
+         created bigint path '$[7]', modified bigint path '$[8]')",
     ),
-    ("$wanted", "json_table(wanted, '$[*]' columns (step for ordinality, $ranges)) s"),
+    ("$key", "'$[*]' columns ($of_key)"),
+    ("$range", "'$[*]' columns ($of_place)"),
+    ("$of_key", "$of_place, name_at int path '$[2]', name_bytes int path '$[3]'"),
+    ("$of_place", "step for ordinality, place_at int path '$[0]', place_bytes int path '$[1]'"),
     (
-        "$ranges",
-        "place_at int path '$[0]', place_bytes int path '$[1]', name_at int path '$[2]', \
-         name_bytes int path '$[3]'",
+        "$state_tables",
+        "hatk_space n left join hatk_session s on s.space = n.space and s.id = in_session \
+         left join hatk_primary p on p.id = 1 left join hatk_store t on t.id = 1",
+    ),
+    ("$state", "n.generation, n.revision, greatest(n.hold_until - $now, 0), if(in_session = 0, 0, s.epoch)"),
+    ("$is_serving", "(in_session = 0 or p.claimed <=> t.claimed)"),
+    (
+        // The store names this server, and the namespace needs no maintenance.
+        "$is_ready",
+        "t.format = 1 and t.server = own_server and t.started = own_start \
+         and t.installed = coalesce(own_tables, t.installed) and n.claimed >= t.claimed and n.due >= $now \
+         and n.generation >= known_generation and n.revision >= known_revision \
+         and not (n.generation = 0 and known_revision between 1 and n.origin - 1)",
     ),
     ("$place", "substring(data, s.place_at, s.place_bytes)"),
     ("$name", "substring(data, s.name_at, s.name_bytes)"),
     ("$value", "substring(data, s.name_at + s.name_bytes, s.value_bytes)"),
     ("$now", "timestampdiff(microsecond, '1970-01-01 00:00:00', utc_timestamp(6))"),
+    ("$is_read_only", "(@@read_only not in ('0', 'OFF') or @@innodb_read_only)"),
+    (
+        "$is_watched",
+        "(find_in_set(crc32(place), watched) or find_in_set(crc32(concat(place, name)), watched))",
+    ),
+    // The server's `completion_type` could add either. Setting that variable ties a connection of ProxySQL to
+    // one server.
+    ("commit;", "commit and no chain no release;"),
+    ("rollback;", "rollback and no chain no release;"),
 ];
 
 /// Creates what is missing.
@@ -93,7 +118,11 @@ fn statements() -> Vec<String> {
     }
     let expand = |statement: String| {
         let statement = statement.trim_end().trim_end_matches(';').to_owned();
-        ABBREVIATIONS.iter().fold(statement, |text, (short, long)| text.replace(short, long))
+        let statement = ABBREVIATIONS.iter().fold(statement, |text, (short, long)| text.replace(short, long));
+        (1..=take::FIELDS).rev().fold(statement, |text, number| {
+            let field = format!("substring_index(substring_index(take, x'fe', {number}), x'fe', -1)");
+            text.replace(&format!("${number}"), &field)
+        })
     };
     statements.into_iter().map(expand).collect()
 }

@@ -26,7 +26,7 @@ pub(crate) struct SessionInner {
     pub(crate) space: String,
     /// The number that calls name; 0 for an observer.
     number: i64,
-    pool: Arc<Pool>,
+    pub(crate) pool: Arc<Pool>,
     /// Shared by the sessions of one backend in this namespace.
     history: Arc<Mutex<RollbackState>>,
 }
@@ -118,7 +118,7 @@ impl SessionInner {
 
     /// Sends `sql` once, on a connection of the pool.
     pub(crate) async fn query(&self, operation: &'static str, sql: &str) -> Result<Results, Failure> {
-        let mut connection = self.pool.take(operation).await.map_err(Failure::unsent)?;
+        let mut connection = self.pool.take(operation).await?;
         let mut failure = match connection.query(operation, sql).await {
             Ok(results) => {
                 self.pool.put(connection);
@@ -187,6 +187,7 @@ impl SessionInner {
     pub(crate) async fn close(self: &Arc<Self>) -> Result<(), Error> {
         if self.context.ttl().is_none() {
             self.context.end().set(EndReason::Closed);
+            self.pool.close().await;
             return Ok(());
         }
         self.context.end().begin(EndReason::Closed);
@@ -194,7 +195,7 @@ impl SessionInner {
         let closing = async move {
             let attempt = || session.ask(session.call("close the session", "end").number(session.number));
             let is_confirmed = session.context.end_in_store(attempt).await;
-            session.pool.clear();
+            session.pool.close().await;
             is_confirmed
         };
         self.context.close_with(closing).await

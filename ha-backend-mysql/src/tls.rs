@@ -107,9 +107,14 @@ impl Tls {
         self.mode == Mode::VerifyIdentity || !self.pins.is_empty()
     }
 
-    /// Whether a server may learn the password: it is verified, or the user has chosen a mode that does not do so.
+    /// Whether an authority or a pin vouches for each server.
+    pub(crate) fn is_verified(&self) -> bool {
+        self.mode >= Mode::VerifyCa || !self.pins.is_empty()
+    }
+
+    /// Whether a server is verified, or the user has chosen a mode that does not do so.
     pub(crate) fn is_trusted(&self) -> bool {
-        self.is_chosen || self.mode >= Mode::VerifyCa || !self.pins.is_empty()
+        self.is_chosen || self.is_verified()
     }
 
     /// Fails if the URL pins other certificates than the one with this `fingerprint`.

@@ -1,18 +1,19 @@
 //! A batch of transactions, as `hatk_commit_v2` takes it.
 
-use bytes::Bytes;
-use ha_core::backend::Places;
-use ha_core::spi::{Collection, Guard, Key, Operation, Revision, Stamp, Txn};
+use ha_core::Error;
+use ha_core::backend::{Places, take_guards};
+use ha_core::spi::{Collection, Guard, Key, Operation, Stamp, Txn};
 
-use crate::call::{Call, Data, bigint};
+use crate::call::{Call, Data, Row, bigint};
 use crate::page::Pages;
+use crate::take::{Taken, Takes};
 
 /// The most transactions of a call. Each is a bit of a `bigint`.
 pub(crate) const PARTS_MAX: usize = 62;
 
 /// The kinds of steps. Each operation has the condition that its name implies.
 #[derive(Clone, Copy)]
-enum Kind {
+pub(crate) enum Kind {
     Absent = 0,
     Present = 1,
     Unchanged = 2,
@@ -27,8 +28,9 @@ enum Kind {
 #[derive(Debug)]
 pub(crate) struct Batch<'a> {
     /// The transaction and the key of each step.
-    steps: Vec<(usize, &'a Key)>,
+    steps: Vec<(usize, Key)>,
     rows: Vec<[i64; 9]>,
+    takes: Takes,
     pub(crate) pages: Pages,
     data: Data<'a>,
     granting: u64,
@@ -41,6 +43,7 @@ impl<'a> Batch<'a> {
         let mut batch = Self {
             steps: Vec::new(),
             rows: Vec::new(),
+            takes: Takes::default(),
             pages: Pages::default(),
             data: Data::new(places),
             granting: 0,
@@ -51,6 +54,11 @@ impl<'a> Batch<'a> {
             batch.granting |= u64::from(txn.is_granting()) << part;
             let steps = txn.guards().iter().map(of_guard).chain(txn.operations().iter().map(of_operation));
             steps.for_each(|step| batch.add(part, &step));
+            if let Some(take) = txn.choice() {
+                let wanted = take.wanted();
+                take_guards(take, &wanted).iter().for_each(|guard| batch.add(part, &of_guard(guard)));
+                batch.takes.add(&mut batch.data, part, take, &wanted);
+            }
             for read in txn.reads() {
                 batch.pages.add(&mut batch.data, &read.collection, &read.page);
             }
@@ -61,19 +69,25 @@ impl<'a> Batch<'a> {
     /// Adds the arguments that follow the number of the call.
     pub(crate) fn complete(&self, call: Call) -> Call {
         let call = call.number(self.granting).number(self.putting).number(self.deleting);
-        self.pages.complete(call.rows(&self.rows), &self.data)
+        let deletions = Vec::from_iter(self.rows.iter().filter(|row| row[5] == Kind::Delete as i64).copied());
+        self.pages.complete(call.rows(&self.rows).rows(&deletions).bytes(self.takes.as_bytes()), &self.data)
+    }
+
+    /// Reads what the takes have done from the last columns of the answer.
+    pub(crate) fn taken(&self, row: &mut Row) -> Result<Vec<Taken>, Error> {
+        self.takes.read(row, self.data.as_bytes().len())
     }
 
     /// The keys of `part` among the `failed` steps, which count from 1.
     pub(crate) fn conflicts(&self, part: usize, failed: &[usize]) -> Vec<Key> {
         let steps = failed.iter().filter_map(|step| self.steps.get(step.checked_sub(1)?));
-        let mut keys: Vec<Key> = steps.filter(|(of, _)| *of == part).map(|(_, key)| (*key).clone()).collect();
+        let mut keys: Vec<Key> = steps.filter(|(of, _)| *of == part).map(|(_, key)| key.clone()).collect();
         keys.sort();
         keys.dedup();
         keys
     }
 
-    fn add(&mut self, part: usize, step: &Step<'a>) {
+    fn add(&mut self, part: usize, step: &Step<'_>) {
         match step.kind {
             Kind::Create | Kind::CreateOwned | Kind::Update => self.putting |= 1 << part,
             Kind::Delete => self.deleting |= 1 << part,
@@ -96,7 +110,7 @@ impl<'a> Batch<'a> {
             created,
             modified,
         ]);
-        self.steps.push((part, step.key));
+        self.steps.push((part, step.key.clone()));
     }
 }
 
@@ -130,24 +144,17 @@ fn of_operation(operation: &Operation) -> Step<'_> {
     }
 }
 
-/// The stamps of the operations of `txn`, once it is applied at `revision`.
-pub(crate) fn stamps(txn: &Txn, revision: Revision) -> Vec<Option<Stamp>> {
-    let stamp = |operation: &Operation| {
-        let created = match operation {
-            Operation::Create { .. } => revision,
-            Operation::Update { stamp, .. } => stamp.created(),
-            _ => return None,
-        };
-        Some(Stamp::new(operation.key().clone(), created, revision, Bytes::new()))
-    };
-    txn.operations().iter().map(stamp).collect()
-}
-
 /// The collections that `txn` reads, compares or changes.
 pub(crate) fn collections(txn: &Txn) -> Vec<Collection> {
+    let tally = txn.choice().map(|take| take.wanted().tally);
     let keys = txn.guards().iter().map(Guard::key).chain(txn.operations().iter().map(Operation::key));
     let reads = txn.reads().iter().map(|read| &read.collection);
-    let mut collections: Vec<_> = keys.map(Key::collection).chain(reads).collect();
+    let of_take = txn
+        .choice()
+        .into_iter()
+        .flat_map(|take| take.reads_from().iter().chain([take.record().collection()]));
+    let keys = keys.chain(&tally);
+    let mut collections: Vec<_> = keys.map(Key::collection).chain(reads).chain(of_take).collect();
     collections.dedup();
     collections.into_iter().cloned().collect()
 }
@@ -155,5 +162,6 @@ pub(crate) fn collections(txn: &Txn) -> Vec<Collection> {
 /// About how many bytes `txn` adds to a call.
 pub(crate) fn weight(txn: &Txn) -> usize {
     let values: usize = txn.operations().iter().map(|operation| of_operation(operation).value.len()).sum();
-    2 * values + 512 * (txn.guards().len() + txn.operations().len() + txn.reads().len())
+    let of_take = if txn.choice().is_some() { 8 } else { 0 };
+    2 * values + 512 * (txn.guards().len() + txn.operations().len() + txn.reads().len() + of_take)
 }

@@ -1,11 +1,11 @@
 //! The watches of a session. One task polls for all of them.
 //!
-//! MySQL has no notifications. A poll first reads the revision of the namespace, which is one row. Only
-//! if that has changed does it call `hatk_read_v2`, which returns the changes of the watched entries and
-//! the snapshots of new watches, all of one instant. Polls are frequent after a change, and slow down
-//! to the `poll` of the URL.
+//! MySQL has no notifications. A poll calls `hatk_read_v2`, which returns the changes of the watched entries
+//! and the snapshots of new watches, all of one instant. Between polls the task [waits](crate::wait) in the
+//! server. Where it cannot, polls are frequent after a change, and slow down to the `poll` of the URL.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -15,24 +15,26 @@ use ha_core::spi::{Change, Revision, Txn, WatchStream, WatchTarget};
 use ha_core::{Error, log};
 use tokio::sync::Notify;
 
-use crate::call::{Data, Results, Row};
+use crate::call::{Data, Results};
 use crate::page::{self, Pages, StoredEntry};
 use crate::session::{SessionInner, State};
+use crate::wait::Waits;
 
 const WATCH: &str = "watch";
 /// The pause after a poll that has found a change.
 const PAUSE_MIN: Duration = Duration::from_millis(2);
-/// The longest time between two calls. A proxy may send the plain query to a replica that lags, and a
-/// server that was replaced still answers it.
-const CALL_EVERY: Duration = Duration::from_secs(1);
+/// The pause during a wait, which usually ends sooner. Only a poll notices an outage.
+const PAUSE_MAX: Duration = Duration::from_millis(1_250);
+/// How often a poll checks that the watched entries still exist. The log lacks a row that was deleted by hand.
+const AUDIT_EVERY: Duration = Duration::from_secs(10);
 /// The most snapshots of one call.
 const SNAPSHOTS_MAX: usize = 64;
 
 #[derive(Debug, Default)]
 pub(crate) struct Watches {
     table: Mutex<Table>,
-    /// A watch needs a snapshot, or this session has changed a watched entry.
-    hurry: Notify,
+    /// A watch needs a snapshot, a wait has ended, or this session has changed a watched entry.
+    hurry: Arc<Notify>,
 }
 
 #[derive(Debug, Default)]
@@ -50,12 +52,20 @@ struct Watch {
     checksum: u32,
     /// The generation of its latest snapshot.
     generation: Option<u64>,
+    /// Whether it watches a single entry, and has last reported that it exists.
+    exists: Arc<AtomicBool>,
 }
 
 impl Watches {
     pub(crate) fn start(session: &Arc<SessionInner>) -> Arc<Self> {
         let watches = Arc::<Self>::default();
-        let poller = Poller { session: Arc::clone(session), watches: Arc::clone(&watches), latest: None };
+        let poller = Poller {
+            session: Arc::clone(session),
+            watches: Arc::clone(&watches),
+            waits: Waits::new(Arc::clone(&watches.hurry)),
+            latest: None,
+            audited: session.context.now(),
+        };
         session.context.spawn("mysql-watches", poller.run());
         watches
     }
@@ -81,7 +91,8 @@ impl Watches {
         if table.is_ended {
             sender.update(WatchBuffer::end);
         }
-        let watch = Watch { sender, checksum: crc32fast::hash(&key), generation: None };
+        let watch =
+            Watch { sender, checksum: crc32fast::hash(&key), generation: None, exists: Arc::default() };
         table.watches.entry(target).or_default().insert(number, watch);
         self.hurry.notify_one();
         stream
@@ -115,6 +126,12 @@ impl Watches {
     }
 }
 
+impl Watch {
+    fn exists(&self) -> bool {
+        self.exists.load(Ordering::Relaxed)
+    }
+}
+
 impl Table {
     fn remove(&mut self, target: &WatchTarget, number: u64) {
         let Some(watches) = self.watches.get_mut(target) else { return };
@@ -134,8 +151,10 @@ struct Listed {
 struct Poller {
     session: Arc<SessionInner>,
     watches: Arc<Watches>,
-    /// The revision up to which the running watches have their changes, and when it was read.
-    latest: Option<(Revision, Instant)>,
+    waits: Arc<Waits>,
+    /// The revision up to which the running watches have their changes.
+    latest: Option<Revision>,
+    audited: Instant,
 }
 
 impl Poller {
@@ -155,17 +174,20 @@ impl Poller {
     async fn follow(&mut self) {
         let runtime = Arc::clone(self.session.context.runtime());
         let mut pause = PAUSE_MIN;
+        let mut is_waiting = false;
         let mut backoff = Backoff::patient();
         loop {
-            let mut is_hurried = within(&*runtime, pause, self.watches.hurry.notified()).await.is_some();
+            within(&*runtime, if is_waiting { PAUSE_MAX } else { pause }, self.watches.hurry.notified())
+                .await;
             while lock(&self.watches.table).watches.is_empty() {
                 self.watches.hurry.notified().await;
-                is_hurried = true;
             }
-            match self.poll(is_hurried).await {
+            is_waiting = false;
+            match self.poll().await {
                 Ok(has_news) => {
                     backoff = Backoff::patient();
                     pause = if has_news { PAUSE_MIN } else { pause * 2 }.min(self.session.config().poll);
+                    is_waiting = !has_news && self.wait();
                 }
                 Err(error) => {
                     log::debug!(%error, "the watches are interrupted");
@@ -185,11 +207,15 @@ impl Poller {
         }
     }
 
+    /// Returns whether the server will tell of the next change.
+    fn wait(&self) -> bool {
+        let checksums: BTreeSet<_> = self.watches.all().iter().map(|it| it.watch.checksum).collect();
+        !checksums.is_empty()
+            && self.latest.is_some_and(|seen| self.waits.cover(&self.session, seen, checksums))
+    }
+
     /// Returns whether a watch has got an event.
-    async fn poll(&mut self, is_hurried: bool) -> Result<bool, Error> {
-        if !is_hurried && self.is_unchanged().await? {
-            return Ok(false);
-        }
+    async fn poll(&mut self) -> Result<bool, Error> {
         let (mut new, running): (Vec<_>, Vec<_>) = self
             .watches
             .all()
@@ -202,10 +228,12 @@ impl Poller {
         let session = &self.session;
         let mut data = Data::new(&session.places);
         let mut pages = Pages::default();
-        for listed in &new {
+        let is_audit = session.context.now() >= self.audited + AUDIT_EVERY;
+        let audited = Vec::from_iter(running.iter().filter(|it| is_audit && it.watch.exists()));
+        for listed in new.iter().chain(audited.iter().copied()) {
             pages.add_whole(&mut data, &listed.target);
         }
-        let since = if running.is_empty() { None } else { self.latest.map(|(revision, _)| revision) };
+        let since = if running.is_empty() { None } else { self.latest };
         let call = match since {
             Some(since) => {
                 let checksums: BTreeSet<u32> = running.iter().map(|it| it.watch.checksum).collect();
@@ -218,26 +246,20 @@ impl Poller {
             Some(since) => self.deliver_changes(&running, since, state, &mut results)?,
             None => false,
         };
-        for (listed, rows) in new.iter().zip(pages.rows(&mut results)?) {
-            self.deliver_snapshot(listed, state, rows)?;
+        let mut pages = pages.of_read(&mut results)?.into_iter();
+        for (listed, rows) in new.iter().zip(&mut pages) {
+            self.deliver_snapshot(listed, state, &rows)?;
         }
-        self.latest = Some((state.revision, self.session.context.now()));
+        for (Listed { watch, .. }, rows) in audited.into_iter().zip(pages) {
+            if watch.exists() && rows.is_empty() {
+                watch.sender.update(WatchBuffer::forget);
+            }
+        }
+        if is_audit {
+            self.audited = session.context.now();
+        }
+        self.latest = Some(state.revision);
         Ok(has_changes || !new.is_empty())
-    }
-
-    /// Whether a call would find nothing: there is no commit since the last one, and no expiry is due.
-    async fn is_unchanged(&self) -> Result<bool, Error> {
-        let Some((revision, read_at)) = self.latest else { return Ok(false) };
-        if self.session.context.now() >= read_at + CALL_EVERY {
-            return Ok(false);
-        }
-        let query = format!(
-            "select count(*) from hatk_space where space = {} and revision = {} \
-             and due >= timestampdiff(microsecond, '1970-01-01', utc_timestamp(6))",
-            self.session.space,
-            revision.as_u64()
-        );
-        Ok(self.session.query(WATCH, &query).await?.row()?.number()? == 1)
     }
 
     fn deliver_changes(
@@ -272,15 +294,19 @@ impl Poller {
                 Some(name) => entries.get(name).map(change).into_iter().collect(),
                 None => entries.values().map(change).collect(),
             };
+            if let (Some(_), Some(change)) = (name, changes.first()) {
+                watch.exists.store(matches!(change, Change::Put(_)), Ordering::Relaxed);
+            }
             has_changes |= !changes.is_empty();
             watch.sender.update(|buffer| buffer.changed(changes, state.revision, state.lineage));
         }
         Ok(has_changes)
     }
 
-    fn deliver_snapshot(&self, listed: &Listed, state: State, rows: Vec<Row>) -> Result<(), Error> {
-        let (collection, _) = page::parts(&listed.target);
+    fn deliver_snapshot(&self, listed: &Listed, state: State, rows: &[StoredEntry]) -> Result<(), Error> {
+        let (collection, name) = page::parts(&listed.target);
         let entries = page::entries(collection, rows)?;
+        listed.watch.exists.store(name.is_some() && !entries.is_empty(), Ordering::Relaxed);
         let generation = state.lineage.generation();
         listed.watch.sender.update(|buffer| {
             if listed.watch.generation.is_some_and(|earlier| earlier < generation) {

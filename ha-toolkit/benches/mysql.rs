@@ -155,7 +155,7 @@ async fn items(nodes: &[Coordinator], round: usize, count: usize, prefetch: usiz
     }
 }
 
-/// The time from a release to the grant of another node, which has waited long enough to poll slowly.
+/// The time from a release to the grant of another node, which has waited for some time.
 async fn hand_over(url: &str) -> Result<(), Failure> {
     let nodes = connect(url, "hand_over", 2).await?;
     let mut times = Vec::new();
@@ -173,7 +173,7 @@ async fn hand_over(url: &str) -> Result<(), Failure> {
     }
     times.sort_by(f64::total_cmp);
     println!("hand_over: from {:.0} to {:.0} ms", times[0], times[times.len() - 1]);
-    println!("figure mysql_hand_over {:.0} ms target <= 100", times[times.len() / 2]);
+    println!("figure mysql_hand_over {:.1} ms target <= 10", times[times.len() / 2]);
     shut_down(nodes).await
 }
 

@@ -336,6 +336,14 @@ const ONLY_IN_FULL: &[Tool] = &[
         version: &[],
     },
     Tool {
+        name: "mariadb-ed25519",
+        package: "mariadb-server",
+        libraries: &[],
+        releases: &["bookworm", "bookworm-backports"],
+        program: Program::Library("usr/lib/mysql/plugin/auth_ed25519.so"),
+        version: &[],
+    },
+    Tool {
         name: "kube-apiserver",
         package: "kubernetes-server=1.34",
         libraries: &[],

@@ -264,7 +264,7 @@ pub(crate) const SUITES: &[Suite] = &[
         "mysql-single",
         &[&[
             sampled("mysql_conformance"),
-            Run { tools: &["galera"], ..sampled("mysql_faults") },
+            Run { tools: &["galera", "mariadb-ed25519"], ..sampled("mysql_faults") },
             only_in_full("mysql_platform"),
         ]],
     ),

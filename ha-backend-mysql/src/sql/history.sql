@@ -1,7 +1,7 @@
 -- Detects rollbacks, and ends expired sessions. Each call begins with `hatk_enter_v2`.
 --
 -- No procedure sends a row while it holds a lock, so a client that stops reading blocks no other.
--- The errors 45001 to 45004 are listed in `error.rs`.
+-- The errors 45001 to 45005 are listed in `error.rs`.
 
 -- What identifies this run of this server, and this incarnation of the tables. A promoted replica and
 -- another node of Galera differ in `server`, a restart in `started`, a restored dump in `installed`.
@@ -10,7 +10,13 @@ create procedure hatk_witness_v2(with_tables boolean, out server varbinary(1024)
     out installed bigint) sql security invoker
 begin
     set server = concat_ws(' ', @@server_id, @@hostname, @@port, @@datadir);
-    set started = (uuid_short() >> 24) & 4294967295;
+    -- This is slow to read, and no connection outlives its server.
+    if @hatk_started is null then
+        select unix_timestamp() - variable_value into @hatk_started
+        from /*!80000 performance_schema.global_status */ /*M! information_schema.global_status */
+        where variable_name = 'Uptime';
+    end if;
+    set started = @hatk_started;
     if with_tables then call hatk_installed_v2(installed); end if;
 end;
 
@@ -23,56 +29,70 @@ begin
     where table_schema = database() and table_name = 'hatk_entry';
 end;
 
--- Whether the store names this server. `started` counts up by one after 16 million uses of
--- `uuid_short`, so a value before the takeover is no restart.
-create procedure hatk_is_own_v2(with_tables boolean, out is_own boolean, out since bigint, out was_new boolean)
+-- Whether the store names this server and these tables.
+--
+-- `restoring` is not null if a dump seems to be half restored, and then tells that restore from others. A dump
+-- replaces `hatk_store` last, and fills each table after it has created it.
+create procedure hatk_is_own_v2(out is_own boolean, out since bigint, out was_new boolean, out restoring bigint)
 sql security invoker
 begin
     declare own_server varbinary(1024);
-    declare own_start, own_tables, stored_format bigint;
-    call hatk_witness_v2(with_tables, own_server, own_start, own_tables);
-    select
-        coalesce(max(server = own_server and installed = coalesce(own_tables, installed)
-            and (own_start = started or own_start between started and claimed div 1000000 - 1)), false),
+    declare own_start, own_tables, stored_tables, stored_format bigint;
+    declare is_same_run boolean;
+    call hatk_witness_v2(true, own_server, own_start, own_tables);
+    select coalesce(max(server = own_server and started = own_start), false), max(installed),
         coalesce(max(claimed), 0), max(is_first), max(format)
-    into is_own, since, was_new, stored_format from hatk_store where id = 1;
+    into is_same_run, stored_tables, since, was_new, stored_format from hatk_store where id = 1;
     if stored_format <> 1 then
         signal sqlstate '45000' set mysql_errno = 45004, message_text = 'the store has a newer format';
+    end if;
+    set is_own = is_same_run and stored_tables = own_tables;
+    if stored_tables is null then
+        select if(count(*) > 0, own_tables, null) into restoring from hatk_space;
+    elseif is_same_run and not is_own then
+        select if(max(unix_timestamp(create_time)) < own_tables, own_tables, null) into restoring
+        from information_schema.tables where table_schema = database() and table_name = 'hatk_store';
     end if;
 end;
 
 -- Takes the store over, if this is still the server `probed`. A process calls this if none of its hosts
 -- is named by the store.
 --
--- The server serves sessions too if it is the recorded primary, or if that one is `stopped`.
+-- The server serves sessions too if it is the recorded primary, or if that one is `stopped`. A row in a table
+-- that is being restored would abort the restore. So it refuses during one, unless that has `stalled`.
 create procedure hatk_claim_v2(probed varbinary(1024), in_origin bigint, in_server varbinary(200),
-    in_cluster varbinary(200), stopped varbinary(200), is_safe boolean) sql security invoker
+    in_cluster varbinary(200), stopped varbinary(200), is_safe boolean, stalled bigint) sql security invoker
 begin
     declare own_server varbinary(1024);
-    declare own_start, own_tables, since, now bigint;
+    declare own_start, own_tables, since, restoring, now bigint;
     declare is_own, was_new, is_known, succeeds boolean;
     declare exit handler for sqlexception begin rollback; resignal; end;
-    if @@read_only not in ('0', 'OFF') then
+    if $is_read_only then
         signal sqlstate '45000' set mysql_errno = 45002, message_text = 'the server is read-only';
-    end if;
-    call hatk_witness_v2(true, own_server, own_start, own_tables);
-    if own_server <> probed then
-        signal sqlstate '45000' set mysql_errno = 45003, message_text = 'a proxy has changed the server';
     end if;
     set now = $now;
     set transaction isolation level read committed;
     start transaction;
+    call hatk_witness_v2(true, own_server, own_start, own_tables);
+    if own_server <> probed then
+        signal sqlstate '45000' set mysql_errno = 45003, message_text = 'a proxy has changed the server';
+    end if;
+    call hatk_is_own_v2(is_own, since, was_new, restoring);
+    if restoring <> stalled then
+        signal sqlstate '45000' set mysql_errno = 45005, message_text = 'the tables are being replaced';
+    end if;
     -- This also locks the row.
     insert into hatk_store values (1, 1, own_server, own_start, own_tables, now, true, 0)
     on duplicate key update id = id;
     insert into hatk_primary values (1, in_origin, in_server, in_cluster, 0, false) on duplicate key update id = id;
     select server = in_server or (cluster <> '' and cluster = in_cluster), server <=> stopped
     into is_known, succeeds from hatk_primary where id = 1;
-    call hatk_is_own_v2(true, is_own, since, was_new);
+    call hatk_is_own_v2(is_own, since, was_new, restoring);
     -- The hold of a successor begins now, even if it has taken the store over before.
     if not is_own or (succeeds and not is_known) then
+        -- Outside of a cluster, a known server with another witness only has a new name.
         update hatk_store set promotions = promotions + 1
-        where id = 1 and if(is_known, server <> own_server, succeeds);
+        where id = 1 and if(is_known, in_cluster <> '' and server <> own_server, succeeds);
         update hatk_store set server = own_server, started = own_start, installed = own_tables,
             claimed = greatest(claimed + 1, now), is_first = false
         where id = 1;
@@ -113,13 +133,21 @@ end if;
 -- Revisions begin at the time, and a generation raises them to it. No server commits a million times
 -- a second, so they exceed all that were lost.
 create procedure hatk_maintain_v2(in_space varbinary(200), known_generation bigint, known_revision bigint,
-    in_ttl bigint, since bigint, was_new boolean) sql security invoker
+    in_ttl bigint) sql security invoker
 begin
-    declare now, held, ended bigint;
+    declare now, since, restoring, held, ended bigint;
+    declare is_own, was_new boolean;
     declare exit handler for sqlexception begin rollback; resignal; end;
-    set now = $now;
     set transaction isolation level read committed;
     start transaction;
+    -- Within the transaction, so a restore gets no further than the table of entries meanwhile.
+    call hatk_is_own_v2(is_own, since, was_new, restoring);
+    if restoring is not null then
+        signal sqlstate '45000' set mysql_errno = 45005, message_text = 'the tables are being replaced';
+    elseif not is_own then
+        signal sqlstate '45000' set mysql_errno = 45003, message_text = 'the store names another server';
+    end if;
+    set now = $now;
     -- The namespace may have existed on another server, and never have reached this one.
     insert into hatk_space values (in_space, now, 0, since, if(was_new, 0, since + in_ttl), in_ttl, 0, now, now)
     on duplicate key update due = due;
@@ -151,44 +179,29 @@ create procedure hatk_enter_v2(in_space varbinary(200), known_generation bigint,
     in_ttl bigint, with_tables boolean) sql security invoker
 begin
     declare own_server varbinary(1024);
-    declare own_start, own_tables, since bigint;
-    declare is_ready, is_own, was_new boolean default false;
+    declare own_start, own_tables bigint;
+    declare is_ready boolean default false;
     declare continue handler for not found begin end;
     -- An administrator's account could write even there.
-    if @@read_only not in ('0', 'OFF') then
+    if $is_read_only then
         signal sqlstate '45000' set mysql_errno = 45002, message_text = 'the server is read-only';
     end if;
     -- The usual case takes one query.
     call hatk_witness_v2(with_tables, own_server, own_start, own_tables);
-    select true into is_ready from hatk_store t, hatk_space n
-    where t.id = 1 and t.format = 1 and t.server = own_server and t.started = own_start
-    and t.installed = coalesce(own_tables, t.installed)
-    and n.space = in_space and n.claimed >= t.claimed and n.due >= $now
-    and n.generation >= known_generation and n.revision >= known_revision
-    and not (n.generation = 0 and known_revision between 1 and n.origin - 1);
-    if not is_ready then
-        call hatk_is_own_v2(with_tables, is_own, since, was_new);
-        if not is_own then
-            signal sqlstate '45000' set mysql_errno = 45003, message_text = 'the store names another server';
-        end if;
-        call hatk_maintain_v2(in_space, known_generation, known_revision, in_ttl, since, was_new);
-    end if;
+    select true into is_ready from hatk_store t, hatk_space n where t.id = 1 and n.space = in_space and $is_ready;
+    if not is_ready then call hatk_maintain_v2(in_space, known_generation, known_revision, in_ttl); end if;
 end;
 
 -- Reads the state that each answer begins with. It fails if `in_session` has ended, or if this server
--- serves no session. 0 is an observer.
-create procedure hatk_state_v2(in_space varbinary(200), in_session bigint, out out_generation bigint,
-    out out_revision bigint, out out_hold bigint, out out_epoch bigint) sql security invoker
+-- serves no session. 0 is an observer. Unless `in_tables` is null, the store has to name those.
+create procedure hatk_state_v2(in_space varbinary(200), in_session bigint, in_tables bigint,
+    out out_generation bigint, out out_revision bigint, out out_hold bigint, out out_epoch bigint) sql security invoker
 begin
     declare is_serving boolean;
-    select n.generation, n.revision, greatest(n.hold_until - $now, 0), if(in_session = 0, 0, s.epoch),
-        in_session = 0 or p.claimed <=> t.claimed
-    into out_generation, out_revision, out_hold, out_epoch, is_serving
-    from hatk_space n left join hatk_session s on s.space = n.space and s.id = in_session
-    left join hatk_primary p on p.id = 1 left join hatk_store t on t.id = 1
-    where n.space = in_space;
+    select $state, $is_serving and (in_tables is null or in_tables <=> t.installed)
+    into out_generation, out_revision, out_hold, out_epoch, is_serving from $state_tables where n.space = in_space;
     if not is_serving then
-        signal sqlstate '45000' set mysql_errno = 45003, message_text = 'the store names another primary';
+        signal sqlstate '45000' set mysql_errno = 45003, message_text = 'the store names another primary or table';
     end if;
     if out_epoch is null then
         signal sqlstate '45000' set mysql_errno = 45001, message_text = 'the session has ended';
@@ -199,6 +212,6 @@ end;
 create procedure hatk_answer_v2(in_space varbinary(200), in_session bigint) sql security invoker
 begin
     declare generation, revision, hold, epoch bigint;
-    call hatk_state_v2(in_space, in_session, generation, revision, hold, epoch);
+    call hatk_state_v2(in_space, in_session, null, generation, revision, hold, epoch);
     select generation, revision, hold, epoch, $now;
 end;

@@ -9,36 +9,36 @@ begin
     call hatk_answer_v2(in_space, in_session);
 end;
 
--- Sends the state, one result with those `wanted` entries that exist, and a result for each of the
--- `pages`. `page.rs` describes both arguments.
+-- Sends one result with those `wanted` entries that exist, and a result for each of the `pages`. `page.rs`
+-- describes the arguments. The caller has begun a transaction.
 --
--- With `since`, two results come behind the state: the revision up to which the log is pruned, and the
--- entries that have changed since, if `watched` has the checksum of their place or their key. A deleted
--- entry has only a place, a name and `created`.
-create procedure hatk_pages_v2(in_space varbinary(200), in_session bigint, newest bigint, since bigint,
-    watched longtext charset latin1, wanted longtext charset latin1, pages longblob, data longblob)
-sql security invoker
+-- If the `places` of the pages are given, a result before the pages says whether those have few entries. One
+-- result with all of these then stands for the pages.
+create procedure hatk_pages_v2(newest bigint, wanted longtext charset latin1, places longtext charset latin1,
+    pages longblob, data longblob) sql security invoker
 begin
     declare at int default 1;
     declare kind, most int;
     declare of_place varbinary(1005);
     declare of_name varbinary(200);
     declare up_to bigint;
-    declare exit handler for sqlexception begin rollback; resignal; end;
-    call hatk_snapshot_v2(in_space, in_session);
-    if since is not null then
-        select pruned from hatk_space where space = in_space;
-        select c.name, coalesce(e.created, c.created), e.modified, e.owner, e.value, c.place
-        from (
-            select place, name, max(created) as created from hatk_change
-            where space = in_space and revision > since
-            and (find_in_set(crc32(place), watched) or find_in_set(crc32(concat(place, name)), watched))
-            group by place, name
-        ) c left join hatk_entry e on e.place = c.place and e.name = c.name;
-    end if;
+    declare are_few boolean;
     if wanted <> '[]' then
         select e.name, e.created, e.modified, e.owner, e.value, s.step
-        from $wanted straight_join hatk_entry e on e.place = $place and e.name = $name;
+        from json_table(wanted, $key) s straight_join hatk_entry e on e.place = $place and e.name = $name;
+    end if;
+    if places <> '[]' then
+        set most = 4 * json_length(places);
+        select count(*) < most into are_few from (
+            select 1 from json_table(places, $range) s straight_join hatk_entry e force index (primary)
+            on e.place = $place limit most
+        ) d;
+        select are_few;
+        if are_few then
+            select e.name, e.created, e.modified, e.owner, e.value, s.step
+            from json_table(places, $range) s straight_join hatk_entry e force index (primary) on e.place = $place;
+            set pages = '';
+        end if;
     end if;
     while at < length(pages) do
         set kind = substring(pages, at, 1), most = substring(pages, at + 1, 10),
@@ -59,15 +59,32 @@ begin
             where place = of_place and created <= up_to order by created desc, name desc limit most;
         end case;
     end while;
-    commit;
 end;
 
+-- Sends the state, and the answer of `hatk_pages_v2`.
+--
+-- With `since`, two results come between them: the revision up to which the log is pruned, and the entries that
+-- have changed since, if `watched` has the checksum of their place or their key. A deleted entry has only a place,
+-- a name and `created`.
 create procedure hatk_read_v2(in_space varbinary(200), in_session bigint, known_generation bigint,
     known_revision bigint, in_ttl bigint, since bigint, watched longtext charset latin1,
-    wanted longtext charset latin1, pages longblob, data longblob) sql security invoker
+    wanted longtext charset latin1, places longtext charset latin1, pages longblob, data longblob)
+sql security invoker
 begin
+    declare exit handler for sqlexception begin rollback; resignal; end;
     call hatk_enter_v2(in_space, known_generation, known_revision, in_ttl, false);
-    call hatk_pages_v2(in_space, in_session, 9223372036854775807, since, watched, wanted, pages, data);
+    call hatk_snapshot_v2(in_space, in_session);
+    if since is not null then
+        select pruned from hatk_space where space = in_space;
+        select c.name, coalesce(e.created, c.created), e.modified, e.owner, e.value, c.place
+        from (
+            select place, name, max(created) as created from hatk_change
+            where space = in_space and revision > since and $is_watched
+            group by place, name
+        ) c left join hatk_entry e on e.place = c.place and e.name = c.name;
+    end if;
+    call hatk_pages_v2(9223372036854775807, wanted, places, pages, data);
+    commit;
 end;
 
 -- Sends the state, and the segments that follow `prefix` in the places from `start` on. Each ends with FF.
@@ -130,13 +147,13 @@ create procedure hatk_probe_v2() sql security invoker
 begin
     declare own_server varbinary(1024);
     declare is_own, was_new boolean;
-    declare since, own_start, own_tables bigint;
-    call hatk_is_own_v2(true, is_own, since, was_new);
+    declare since, restoring, own_start, own_tables bigint;
+    call hatk_is_own_v2(is_own, since, was_new, restoring);
     call hatk_witness_v2(false, own_server, own_start, own_tables);
-    select version(), @@max_allowed_packet, @@read_only not in ('0', 'OFF');
-    select is_own, since, (select coalesce(max(promotions), 0) from hatk_store), own_server;
+    select is_own, since, (select coalesce(max(promotions), 0) from hatk_store), own_server, restoring;
     select origin, server, cluster, claimed = since, is_accepted from hatk_primary;
-    show global variables where variable_name in ('server_uuid', 'server_id', 'log_bin', 'wsrep_on',
+    show global variables where variable_name in ('version', 'max_allowed_packet', 'read_only',
+        'innodb_read_only', 'server_uuid', 'server_id', 'log_bin', 'wsrep_on',
         'group_replication_group_name', 'group_replication_single_primary_mode',
         'innodb_flush_log_at_trx_commit', 'sync_binlog');
     show global status where variable_name in ('slaves_connected', 'rpl_semi_sync_source_clients',

@@ -27,7 +27,11 @@ create procedure hatk_renew_v2(in_space varbinary(200), in_session bigint, known
 begin
     declare now bigint;
     declare exit handler for sqlexception begin rollback; resignal; end;
-    call hatk_enter_v2(in_space, known_generation, known_revision, in_ttl, true);
+    begin
+        -- Nothing is granted while the tables are being replaced, and a hold follows. So holders can stay.
+        declare continue handler for 45005 begin end;
+        call hatk_enter_v2(in_space, known_generation, known_revision, in_ttl, true);
+    end;
     set now = $now;
     set transaction isolation level read committed;
     start transaction;
@@ -47,7 +51,7 @@ begin
     set transaction isolation level read committed;
     start transaction;
     select revision into head from hatk_space where space = in_space for update;
-    call hatk_state_v2(in_space, in_session, generation, head, hold, epoch);
+    call hatk_state_v2(in_space, in_session, null, generation, head, hold, epoch);
     call hatk_delete_session_v2(in_space, ended);
     commit;
     call hatk_answer_v2(in_space, if(ended = in_session, 0, in_session));

@@ -5,6 +5,7 @@
 mod logins;
 mod opening;
 mod released;
+mod restores;
 mod rollbacks;
 mod running;
 mod setups;
@@ -13,6 +14,7 @@ mod soak;
 mod splitting;
 #[path = "../support/mod.rs"]
 mod support;
+mod waits;
 
 use std::process::ExitCode;
 
@@ -32,6 +34,8 @@ fn main() -> ExitCode {
         &[],
         &[
             rollbacks::TESTS,
+            restores::TESTS,
+            waits::TESTS,
             setups::TESTS,
             running::TESTS,
             splitting::TESTS,

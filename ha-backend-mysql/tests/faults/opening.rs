@@ -4,19 +4,22 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use ha_backend_mysql::{MysqlBackend, MysqlConfig};
+use ha_conformance::servers::mysql::{Flavor, Mysql};
 use ha_conformance::servers::rotation::Account;
 use ha_conformance::servers::testbed::run;
 use ha_conformance::servers::{Authority, Test, need};
 use ha_core::ErrorKind;
 use ha_core::runtime::TokioRuntime;
 
-use crate::site::{TTL, names, node, open, start, take, write};
+use crate::site::{TTL, names, node, open, start, take, url_of, write};
 use crate::support::config;
 
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("opening":
     processes_that_start_together_install_one_store_and_grant_at_once,
     a_user_without_the_right_to_install_works_with_the_printed_grants,
     a_wrong_setting_is_named_with_its_remedy,
+    a_stack_that_is_too_small_is_no_outage,
+    a_reader_that_only_innodb_keeps_from_writing_is_passed_over,
     a_password_can_rotate,
     tls_proves_as_much_as_the_url_asks_for,
     the_examination_installs_nothing,
@@ -77,6 +80,20 @@ fn a_wrong_setting_is_named_with_its_remedy() {
         write(&*open(&server.url()).await.unwrap(), take("lock")).await;
         server.sql("update app.hatk_store set format = 2");
         assert_refused(&server.url(), ErrorKind::Incompatible, "upgrade this process").await;
+    });
+}
+
+fn a_stack_that_is_too_small_is_no_outage() {
+    let server = need(Mysql::start(Flavor::Mariadb, &["thread_stack=128K"]));
+    run(assert_refused(&server.url(), ErrorKind::Incompatible, "raise thread_stack"));
+}
+
+/// MySQL could not create its accounts with that setting.
+fn a_reader_that_only_innodb_keeps_from_writing_is_passed_over() {
+    let [reader, writer] = [need(Mysql::start(Flavor::Mariadb, &["innodb_read_only=1"])), start(&[])];
+    run(async {
+        assert_refused(&reader.url(), ErrorKind::Unavailable, "name the primary").await;
+        write(&*open(&url_of([&reader, &writer])).await.unwrap(), take("lock")).await;
     });
 }
 

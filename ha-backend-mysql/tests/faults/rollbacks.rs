@@ -164,6 +164,7 @@ fn a_former_primary_that_returns_writable_is_passed_over_and_reported() {
         write(&*open(&format!("{both}?failover=async")).await.unwrap(), put("late")).await;
 
         former.restart();
+        former.sql("update app.hatk_store set server = 'its earlier host name'");
         // A process that knows only this server makes it take over, later than its successor did.
         assert_eq!(names(&*open(&former.url()).await.unwrap()).await, ["early"]);
         assert_eq!(names(&*open(&both).await.unwrap()).await, ["early", "late"]);

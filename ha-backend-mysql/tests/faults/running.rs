@@ -23,6 +23,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("running":
     a_connection_outlasts_the_wait_timeout_of_the_server,
     no_read_waits_for_the_locks_of_a_commit,
     an_error_behind_the_first_result_is_reported,
+    an_entry_of_a_registry_returns_after_its_row_was_deleted_by_hand,
     the_log_stays_bounded_and_a_watch_that_it_has_left_behind_gets_a_snapshot,
 );
 
@@ -132,6 +133,8 @@ fn no_read_waits_for_the_locks_of_a_commit() {
     run(async {
         let session = open(&server.url()).await.unwrap();
         write(&*session, put("entry")).await;
+        // After so many uses, the start of the server can no longer be read from this function.
+        server.sql("do benchmark(1 << 24, uuid_short())");
         let mut commit = connection(&server).await;
         let locks =
             "start transaction; select * from hatk_space for update; select * from hatk_entry for update";
@@ -140,6 +143,18 @@ fn no_read_waits_for_the_locks_of_a_commit() {
         let collections =
             soon("the collections", session.collections(CollectionPage::below(&[], 10).unwrap())).await;
         assert_eq!(collections.unwrap().names().len(), 1);
+    });
+}
+
+fn an_entry_of_a_registry_returns_after_its_row_was_deleted_by_hand() {
+    let server = start(&[]);
+    run(async {
+        let node = node(&server.url(), "node", TTL * 3).await;
+        node.registry("services").unwrap().publish("api", "its-address").await.unwrap();
+        let row = "from app.hatk_entry where locate('its-address', value)";
+        until(&server, "count(*) > 0 from information_schema.processlist where info like 'do sleep%'").await;
+        assert_eq!(server.sql(&format!("delete {row}; select row_count()")), "1");
+        until(&server, &format!("count(*) {row}")).await;
     });
 }
 

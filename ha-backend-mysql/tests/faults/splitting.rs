@@ -1,4 +1,4 @@
-//! A proxy that sends plain queries to a replica, and all else to the primary.
+//! A proxy that sends plain queries to a replica, and all else to the primary. A session sends none.
 
 use std::io::{self, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -32,21 +32,13 @@ fn a_replica_that_has_stopped_hides_no_holder_and_no_release() {
         let revision = primary.sql("select revision from app.hatk_space");
         until(&replica, &format!("revision >= {revision} from app.hatk_space")).await;
         stop_replication(&replica);
-
-        // From here on the replica tells each poll that nothing has changed.
-        let before = reads.load(Ordering::SeqCst);
-        let polled = async {
-            while reads.load(Ordering::SeqCst) < before + 3 {
-                tokio::time::sleep(TTL / 100).await;
-            }
-        };
-        soon("polls on the replica", polled).await;
         let token = guard.token();
         guard.release().await.unwrap();
         assert!(soon("the hand-over", waiting).await.unwrap().unwrap().token() > token);
 
         let _unknown_to_the_replica = holder.mutex("late").unwrap().acquire().await.unwrap();
         assert!(waiter.mutex("late").unwrap().try_acquire().await.unwrap().is_none());
+        assert_eq!(reads.load(Ordering::SeqCst), 0);
     });
 }
 

@@ -106,7 +106,7 @@ fn procedure(packet: &[u8]) -> Option<&str> {
     str::from_utf8(name).ok()
 }
 
-/// Whether the masks of a commit say that it puts and deletes nothing.
+/// Whether the masks of a commit say that it grants, puts and deletes nothing.
 fn only_checks(packet: &[u8]) -> bool {
-    packet.split(|byte| *byte == b',').skip(9).take(2).all(|mask| mask == b"0")
+    packet.split(|byte| *byte == b',').skip(8).take(3).all(|mask| mask == b"0")
 }

@@ -133,6 +133,10 @@ fn behind_scheme(scheme: Scheme, rule: &'static Rule, rest: &str) -> Result<Stor
         None => (None, authority),
     };
     check_blanks(credentials.unwrap_or_default())?;
+    // SQLAlchemy writes `user:@host` without a password, and `user@/database` with a socket.
+    let is_mysql = scheme == Scheme::Mysql;
+    let without_colon = |text| str::strip_suffix(text, ':').filter(|user| is_mysql && !user.contains(':'));
+    let credentials = credentials.map(|text| without_colon(text).unwrap_or(text));
     let (user, password) = parse_credentials(rule, credentials)?;
     let mut url = StoreUrl {
         scheme,
@@ -140,7 +144,7 @@ fn behind_scheme(scheme: Scheme, rule: &'static Rule, rest: &str) -> Result<Stor
         user,
         password,
         source: None,
-        hosts: parse_hosts(rule, hosts)?,
+        hosts: if is_mysql && hosts.is_empty() { Vec::new() } else { parse_hosts(rule, hosts)? },
         path: parse_path(rule, path)?,
         options: query.map_or_else(|| Ok(Vec::new()), |query| parse_options(rule, query))?,
     };

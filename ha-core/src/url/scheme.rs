@@ -44,7 +44,7 @@ pub enum Scheme {
     Custom,
     /// `kubernetes:`, the API server of the pod's cluster or of a kubeconfig.
     Kubernetes,
-    /// `mysql:` or `mariadb:`, also with a driver as in `mysql+pymysql:`. Options decide about TLS.
+    /// `mysql:`, `mysql2:` or `mariadb:`, also with a driver as in `mysql+pymysql:`. Options decide about TLS.
     Mysql,
 }
 
@@ -266,7 +266,7 @@ pub(super) fn unaliased(word: &str) -> &str {
     let without_driver = word.split('+').next().unwrap_or(word);
     if word.eq_ignore_ascii_case("postgresql") {
         Scheme::Postgres.as_str()
-    } else if ["mysql", "mariadb"].iter().any(|name| name.eq_ignore_ascii_case(without_driver)) {
+    } else if ["mysql", "mysql2", "mariadb"].iter().any(|name| name.eq_ignore_ascii_case(without_driver)) {
         Scheme::Mysql.as_str()
     } else {
         word

@@ -92,6 +92,16 @@ impl Mysql {
         Self::start_in(folder, flavor, &["innodb_buffer_pool_size=128M", "loose_innodb_log_file_size=96M"])
     }
 
+    /// Starts a MariaDB whose accounts can be `identified via ed25519`.
+    ///
+    /// # Errors
+    /// As [`start`](Self::start).
+    pub fn with_ed25519() -> Result<Self, Missing> {
+        let plugin = run(&mut Command::new(Program::find("mariadb-ed25519")?.path()), "").unwrap();
+        let (folder, file) = plugin.rsplit_once('/').unwrap();
+        Self::start(Flavor::Mariadb, &[&format!("plugin_dir={folder}"), &format!("plugin_load_add={file}")])
+    }
+
     /// Starts a primary, and a read-only replica that follows it.
     ///
     /// # Errors

@@ -102,6 +102,25 @@ impl Authority {
         Certificate { certificate: file("pem"), key: file("key") }
     }
 
+    /// Issues a certificate of X.509 version 1, which has no extensions.
+    ///
+    /// # Errors
+    /// [`Missing`], if this openssl makes only version 3.
+    ///
+    /// # Panics
+    /// If openssl fails.
+    pub fn certify_in_version_1(&self, name: &str) -> Result<Certificate, Missing> {
+        self.run(&format!("req -newkey rsa:2048 -nodes -keyout {name}.key -out {name}.csr -subj /CN={name}"));
+        self.run(&format!(
+            "x509 -req -in {name}.csr -CA ca.pem -CAkey ca.key -CAcreateserial -text -out {name}.pem"
+        ));
+        let file = |kind: &str| self.folder.path().join(format!("{name}.{kind}"));
+        if !std::fs::read_to_string(file("pem")).unwrap().contains("Version: 1") {
+            return Err(Missing::new("an openssl before 3.2, which makes certificates of version 1"));
+        }
+        Ok(Certificate { certificate: file("pem"), key: file("key") })
+    }
+
     /// Adds a certificate to the revocation lists that are issued from now on.
     ///
     /// # Panics
