@@ -114,7 +114,7 @@ impl Dialer {
         if self.servers.restore.is_under_way(chosen.probe.restoring, self.runtime.now()) {
             if chosen.probe.witness.is_empty() {
                 let reason =
-                    "tables of the store are missing; it waits some seconds, in case they are being restored";
+                    "parts of the store are missing; it waits some seconds, in case they are being restored";
                 return Err(unavailable(operation, reason).on(At(&endpoint)).into());
             }
             // Renewals can use it meanwhile.
@@ -327,10 +327,11 @@ impl Dialer {
         let mut probe = Probe::of_server(&mut connection.query(operation, variables).await?)?;
         let rows = connection.query(operation, r"show tables like 'hatk\_%'").await?.rows()?;
         let tables: Vec<_> = rows.into_iter().map(|mut row| row.bytes()).collect::<Result<_, _>>()?;
-        // An installation creates that table first, and a dump last.
-        let is_partial = !tables.iter().any(|table| table == b"hatk_store")
-            && (!tables.is_empty() || self.servers.has_seen_store.load(Ordering::Relaxed));
-        probe.restoring = (is_partial || cause.lacks_table()).then_some(Restore::INCOMPLETE);
+        // An installation creates that table first, and a dump last. A dump can also replace the procedures.
+        let is_partial = !tables.is_empty() && !tables.iter().any(|table| table == b"hatk_store");
+        if is_partial || cause.lacks_table() || self.servers.has_seen_store.load(Ordering::Relaxed) {
+            probe.restoring = Some(Restore::INCOMPLETE + tables.len() as u64);
+        }
         Ok(probe)
     }
 }

@@ -24,8 +24,8 @@ const WAIT_TIMEOUT: u32 = 600;
 const PACKET_MAX: usize = 1 << 30;
 /// A login goes on for this long, even if its caller has given up. By default, a server gives up then too.
 const LOGIN_MAX: Duration = Duration::from_secs(10);
-/// How long connections get to say that they end.
-const QUIT_WITHIN: Duration = Duration::from_millis(250);
+/// How long a server gets to end a connection.
+const QUIT_WITHIN: Duration = Duration::from_millis(100);
 
 /// Opens connections on one runtime.
 #[derive(Clone, Debug)]

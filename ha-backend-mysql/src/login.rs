@@ -205,7 +205,7 @@ impl Exchange<'_> {
             ED25519 | PARSEC if !self.login.password().is_empty() => return Ok(32),
             ED25519 | PARSEC => "which needs a password; give one".to_owned(),
             SHA2 => format!("{}, or accept that with ssl_mode=preferred", self.how_to_verify()),
-            CLEARTEXT => self.how_to_verify(),
+            CLEARTEXT => format!("{}; it can also ask that of a mistyped user", self.how_to_verify()),
             _ => format!(
                 "which this client lacks; check the name of the user, because a server can pick any plugin for an \
                  unknown one, or give the user {SHA2}, ed25519, {PARSEC} or {NATIVE}"

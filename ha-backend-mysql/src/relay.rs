@@ -180,12 +180,12 @@ impl<S: Stream + 'static> Packets<S> {
         self.stream.flush().await
     }
 
-    /// Ends the connection so that the server logs no warning. These bytes cannot complete a call that was cut
-    /// off, because a call ends with a parenthesis.
+    /// Ends the connection so that the server logs no warning, and lets it send what it still has to. These bytes
+    /// cannot complete a call that was cut off, because a call ends with a parenthesis.
     pub(crate) async fn quit(&mut self) -> io::Result<()> {
         self.number = 0;
         self.write(&[QUIT]).await?;
-        self.stream.shutdown().await
+        tokio::io::copy(&mut self.stream, &mut tokio::io::sink()).await.map(drop)
     }
 }
 

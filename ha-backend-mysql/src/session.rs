@@ -25,7 +25,7 @@ pub(crate) struct SessionInner {
     /// The namespace, as a literal.
     pub(crate) space: String,
     /// The number that calls name; 0 for an observer.
-    number: i64,
+    pub(crate) number: i64,
     pub(crate) pool: Arc<Pool>,
     /// Shared by the sessions of one backend in this namespace.
     history: Arc<Mutex<RollbackState>>,

@@ -65,7 +65,12 @@ impl Waits {
         session.context.spawn("mysql-wait", async move {
             let watched = Vec::from_iter(checksums.iter().map(u32::to_string)).join(",");
             let alone = owner.config().poll.min(LONGEST / 2).as_secs_f64();
-            let sql = format!("call hatk_wait_v2({},{},'{watched}',{alone})", owner.space, seen.as_u64());
+            let sql = format!(
+                "call hatk_wait_v2({},{},{},'{watched}',{alone})",
+                owner.space,
+                owner.number,
+                seen.as_u64()
+            );
             let answer = tokio::select! {
                 biased;
                 () = owner.context.end().begun() => return,

@@ -1,5 +1,5 @@
--- Ends soon after a watched entry has changed since `seen`, when a session may have run out, or after one to
--- two seconds. It sends nothing, and only tells its caller when to read.
+-- Ends soon after a watched entry has changed since `seen`, when a session may have run out, when that of the
+-- caller has ended, or after one to two seconds. It sends nothing, and only tells its caller when to read.
 --
 -- Of the waiters that have seen the same revision, one polls the head row, and the others wait for its named
 -- lock. No commit needs that lock, and the call releases it before it answers. Where the server refuses named
@@ -7,8 +7,8 @@
 --
 -- While commits follow each other without a gap, each waiter has to look at the log. It then slows down to half of
 -- that pause.
-create procedure hatk_wait_v2(in_space varbinary(200), seen bigint, watched longtext charset latin1, alone double)
-sql security invoker
+create procedure hatk_wait_v2(in_space varbinary(200), in_session bigint, seen bigint,
+    watched longtext charset latin1, alone double) sql security invoker
 begin
     declare began bigint default $now;
     declare gate varchar(64) charset latin1;
@@ -33,6 +33,8 @@ begin
         if not is_over then
             select exists (select 1 from hatk_change where space = in_space and revision > seen and $is_watched)
                 or head < seen
+                or (in_session <> 0
+                    and not exists (select 1 from hatk_session where space = in_space and id = in_session))
             into is_over;
         end if;
         if is_over then leave waiting; end if;

@@ -154,7 +154,8 @@ fn no_login_and_no_connection_is_broken_off() {
         }
         // The search does not wait for the second way to the server.
         let both = format!("mysql://app@{},{}/app?connect_timeout=150ms", slow.address(), plain.address());
-        for (server, url) in [(&plain, both), (&encrypted, encrypted.url())] {
+        let by_socket = format!("mysql://app@/app?unix_socket={}", plain.socket().display());
+        for (server, url) in [(&plain, both), (&plain, by_socket), (&encrypted, encrypted.url())] {
             let session = open(&url).await.unwrap();
             let mut watch = session.watch(WatchTarget::Collection(things()));
             watch.next().await.unwrap();

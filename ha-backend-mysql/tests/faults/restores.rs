@@ -33,10 +33,11 @@ fn a_dump_is_restored_whole_beside_running_nodes() {
         let grants = watch::Sender::new(());
         let restoring = async {
             soon("the first grant", grants.subscribe().changed()).await.unwrap();
-            let dump = need(server.dump());
-            // The pauses let the nodes meet each table while it is missing, and while it is empty.
+            let dump = need(server.dump_with(&["--routines"]));
+            // The pauses let the nodes meet each table and procedure while it is missing, and each empty table.
             let slow = dump.replace("\nCREATE TABLE", "\ndo sleep(0.1); CREATE TABLE");
             let slow = slow.replace("\nLOCK TABLES", "\ndo sleep(0.1); LOCK TABLES");
+            let slow = slow.replace("\nDELIMITER ;;", "\ndo sleep(0.03);\nDELIMITER ;;");
             let anew = format!("drop database app; do sleep(0.3); {slow}");
             for script in [&slow, &dump, &anew].into_iter().cycle().take(restores) {
                 until(&server, IS_SETTLED).await;

@@ -30,7 +30,7 @@ fn with_endless_waits(change: impl Fn(String) -> String) -> Mysql {
 /// Waits for a change of the entry `name`. The connection stays open and silent afterwards, as if it were frozen.
 async fn wait(server: &Mysql, seen: Revision, name: &str) -> JoinHandle<mysql_async::Conn> {
     let checksum = crc32fast::hash(&[NAMESPACE.as_bytes(), b"\xffthings\xff", name.as_bytes()].concat());
-    let call = format!("call hatk_wait_v2('{NAMESPACE}', {}, '{checksum}', 0.05)", seen.as_u64());
+    let call = format!("call hatk_wait_v2('{NAMESPACE}', 0, {}, '{checksum}', 0.05)", seen.as_u64());
     let mut waiter = connection(server).await;
     tokio::spawn(async move { waiter.query_drop(call).await.map(|()| waiter).unwrap() })
 }

@@ -212,9 +212,17 @@ impl Mysql {
     /// # Errors
     /// [`Missing`], if this machine lacks the program.
     pub fn dump(&self) -> Result<String, Missing> {
+        self.dump_with(&[])
+    }
+
+    /// Like [`dump`](Self::dump), with further `options`.
+    ///
+    /// # Errors
+    /// As [`dump`](Self::dump).
+    pub fn dump_with(&self, options: &[&str]) -> Result<String, Missing> {
         let program = Program::find(self.flavor.choose("mariadb-dump", "mysqldump"))?;
         let mut dump = self.command(&program);
-        dump.args(["--single-transaction", "--hex-blob", "--databases", "app"]);
+        dump.args(options).args(["--single-transaction", "--hex-blob", "--databases", "app"]);
         let output = dump.args(self.flavor.choose(None, Some("--set-gtid-purged=OFF"))).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         Ok(String::from_utf8(output.stdout).unwrap())
