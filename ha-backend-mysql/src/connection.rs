@@ -65,7 +65,8 @@ impl Connector {
     pub(crate) async fn connect(&self, operation: &'static str, target: Target) -> Result<Connection, Error> {
         let endpoint = target.endpoint.clone();
         let (sender, logged_in) = oneshot::channel();
-        let (connector, running) = (self.clone(), self.tasks.subscribe());
+        let connector = self.clone();
+        let running = self.tasks.subscribe();
         let task = async move {
             connector.carry(operation, target, sender).await;
             drop(running);

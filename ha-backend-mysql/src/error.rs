@@ -68,8 +68,8 @@ impl Failure {
         source: ServerError,
         unknown: Class,
     ) -> Self {
-        let ServerError { code, message, .. } = &source;
-        let (code, known) = (*code, classify(*code));
+        let ServerError { code, ref message, .. } = source;
+        let known = classify(code);
         let (kind, advice) = known.unwrap_or(unknown);
         let error = Error::new(kind, operation)
             .on(At(server))

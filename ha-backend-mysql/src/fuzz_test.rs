@@ -43,7 +43,8 @@ async fn converse(packets: &[Vec<u8>], limit: &str) -> Result<u64, Error> {
     let address = listener.local_addr().unwrap();
     let url = format!("mysql://app@{address}/app?ssl_mode=disabled&timeout={limit}&connect_timeout={limit}");
     let config = Arc::new(MysqlConfig::from_url(&url.parse()?)?);
-    let (endpoint, password) = (config.endpoints[0].clone(), Some(Secret::new("secret")));
+    let endpoint = config.endpoints[0].clone();
+    let password = Some(Secret::new("secret"));
     let client = async {
         let connector = Connector::new(config, Arc::new(TokioRuntime::current()?));
         let mut connection =

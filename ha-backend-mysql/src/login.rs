@@ -124,7 +124,7 @@ impl Login<'_> {
         let mut server = Packets::new(stream);
         let (greeting, offers_tls) = read_greeting(&mut server).await?;
         let (library, mut response) = relay.greet(&greeting).await?;
-        let Some(client) = client.filter(|_| offers_tls) else {
+        let (Some(client), true) = (client, offers_tls) else {
             if !self.tls.is_optional() {
                 let reason = "the url asks for TLS, and the server has none".to_owned();
                 return Err(decline(server.boxed(), &response, reason).await);
@@ -328,7 +328,10 @@ fn room_of_key(packet: &[u8]) -> Option<usize> {
     let key = SubjectPublicKeyInfoOwned::from_pem(pem).ok()?.subject_public_key;
     let numbers: [UintRef<'_>; 2] = Vec::from_der(key.as_bytes()?).ok()?.try_into().ok()?;
     let [modulus, exponent] = numbers.map(|number| number.as_bytes().len());
-    modulus.checked_sub(PADDING).filter(|_| modulus <= 2_048 && exponent <= 8)
+    if modulus > 2_048 || exponent > 8 {
+        return None;
+    }
+    modulus.checked_sub(PADDING)
 }
 
 /// Reads the first packet of a server, and whether that offers TLS. The library panics at a version with other

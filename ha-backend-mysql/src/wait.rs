@@ -61,7 +61,8 @@ impl Waits {
         let Some(mut connection) = session.pool.spare() else { return false };
         state.running.push(checksums.clone());
         drop(state);
-        let (waits, owner) = (Arc::clone(self), Arc::clone(session));
+        let waits = Arc::clone(self);
+        let owner = Arc::clone(session);
         session.context.spawn("mysql-wait", async move {
             let watched = Vec::from_iter(checksums.iter().map(u32::to_string)).join(",");
             let alone = owner.config().poll.min(LONGEST / 2).as_secs_f64();
