@@ -20,9 +20,9 @@
 //! `tls` (default), `tls-ring` and `tls-own-provider` choose [the provider of TLS](ha_core::tls).
 
 // From the bottom up: `config` and `error`; `relay` and `login` open a `connection`; `primary` and
-// `client` find the server to use, and `pool` keeps connections to it; `session` sends a `call`; `txn`, `take`
-// and `page` encode its arguments; `commit`, `read` and `watch` with its `wait` implement the contract, and
-// `backend` puts them together. `sql/` has the server's half.
+// `client` find the server to use, and `pool` keeps connections to it; `session` sends a `call`;
+// `txn`, `take` and `page` encode its arguments; `commit`, `read` and `watch` with its `wait`
+// implement the contract, and `backend` puts them together. `sql/` has the server's half.
 
 mod backend;
 mod call;

@@ -278,7 +278,8 @@ impl Exchange<'_> {
     }
 }
 
-/// Reads the next packet of the server. An error never reaches the library, which could take it for a request.
+/// Reads the next packet of the server. An error never reaches the library, which could take it for
+/// a request.
 async fn read_request(server: &mut Packets<impl Stream + 'static>) -> Result<Vec<u8>, Refusal> {
     let packet = server.read().await?;
     let (code, rest) = match &packet[..] {
@@ -292,12 +293,12 @@ async fn read_request(server: &mut Packets<impl Stream + 'static>) -> Result<Vec
     Err(Refusal::ByServer(ServerError { code, message, state }))
 }
 
-/// Ends a login before the user is named. It logs in as nobody, with the head of the library's `response`.
+/// Ends a login before the user is named. It sends an empty name behind the head of `response`.
 async fn decline(mut server: Server, response: &[u8], reason: String) -> Refusal {
-    let mut nobody = [&response[..HEAD_BYTES], &[0, 0], NATIVE.as_bytes(), &[0, 0]].concat();
-    nobody[0] &= !HAS_DATABASE;
+    let mut nameless = [&response[..HEAD_BYTES], &[0, 0], NATIVE.as_bytes(), &[0, 0]].concat();
+    nameless[0] &= !HAS_DATABASE;
     let declining = async {
-        server.write(&nobody).await?;
+        server.write(&nameless).await?;
         let request = server.read().await?;
         give_up(&mut server, request).await
     };
@@ -334,8 +335,8 @@ fn room_of_key(packet: &[u8]) -> Option<usize> {
     modulus.checked_sub(PADDING)
 }
 
-/// Reads the first packet of a server, and whether that offers TLS. The library panics at a version with other
-/// digits than those of ASCII, and at a long nonce.
+/// Reads the first packet of a server, and whether that offers TLS. The library panics at a version
+/// with other digits than those of ASCII, and at a long nonce.
 async fn read_greeting(server: &mut Packets<impl Stream + 'static>) -> Result<(Vec<u8>, bool), Refusal> {
     let greeting = read_request(server).await?;
     let mut parts = greeting.get(1..).unwrap_or_default().splitn(2, |byte| *byte == 0);

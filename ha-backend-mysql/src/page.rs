@@ -18,8 +18,9 @@ const SHARED_MIN: usize = 4;
 
 /// The pages of one call.
 ///
-/// A page costs the server a statement, and all single entries share one. So do many small collections. Gain in
-/// `bench mysql`: 2.5 times the items of a runner that prefetches, and 1.6 times the rate of 64 locks.
+/// A page costs the server a statement, and all single entries share one. So do many small
+/// collections. Gain in `bench mysql`: 2.5 times the items of a runner that prefetches, and 1.6
+/// times the rate of 64 locks.
 #[derive(Debug, Default)]
 pub(crate) struct Pages {
     /// The ranges of the place and the name of each single entry.
@@ -61,7 +62,8 @@ impl Pages {
         self.of_commit(results, Revision::new(u64::MAX), &[])
     }
 
-    /// The same for a commit at `revision`. A page follows for each of its takes, which has claimed so many `items`.
+    /// The same for a commit at `revision`. A page follows for each of its takes, which has claimed
+    /// so many `items`.
     pub(crate) fn of_commit(
         &self,
         results: &mut Results,

@@ -114,7 +114,7 @@ impl Pool {
         idle
     }
 
-    /// Dials in a task, which outlives its caller. A connection that nobody awaits joins the idle ones.
+    /// Dials in a task, which outlives its caller. If the caller has left, the connection idles.
     fn dial(self: &Arc<Self>, operation: &'static str) -> oneshot::Receiver<Result<Connection, Error>> {
         let (sender, dialed) = oneshot::channel();
         let dialer = self.dialer.clone();

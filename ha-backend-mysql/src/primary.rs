@@ -92,7 +92,8 @@ impl Probe {
                 is_accepted: row.number()? != 0,
             });
         }
-        probe.with_variables(results.rows()?.into_iter().chain(results.rows()?))
+        let variables = [results.rows()?, results.rows()?, results.rows()?];
+        probe.with_variables(variables.into_iter().flatten())
     }
 
     fn with_variables(mut self, rows: impl IntoIterator<Item = Row>) -> Result<Self, Error> {
@@ -110,7 +111,6 @@ impl Probe {
     }
 
     fn describe<'a>(&mut self, value: impl Fn(&str) -> &'a str) {
-        let server = if self.version.contains("MariaDB") { "server_id" } else { "server_uuid" };
         let cluster = if value("wsrep_on") == "ON" {
             value("wsrep_cluster_state_uuid")
         } else if value("group_replication_single_primary_mode") == "ON" {
@@ -118,7 +118,7 @@ impl Probe {
         } else {
             ""
         };
-        self.identity = Identity { server: value(server).to_owned(), cluster: cluster.to_owned() };
+        self.identity = Identity { server: value("server").to_owned(), cluster: cluster.to_owned() };
         self.has_binary_log = value("log_bin") == "ON";
         // MariaDB's 3 flushes more often than 1. With a binary log, a recovery relies on that log.
         let flushes = ["1", "3"].contains(&value("innodb_flush_log_at_trx_commit"));
@@ -136,8 +136,8 @@ impl Probe {
         self.record.as_ref().is_none_or(|record| record.primary.is(&self.identity))
     }
 
-    /// Whether it is the primary of `record`, is read-only, and knows of no successor. One node does not speak
-    /// for a cluster.
+    /// Whether it is the primary of `record`, is read-only, and knows of no successor. One node
+    /// does not speak for a cluster.
     pub(crate) fn has_yielded(&self, record: &Record) -> bool {
         let is_alone = record.primary.cluster.is_empty() && record.primary.server == self.identity.server;
         self.is_read_only && is_alone && self.is_known()
@@ -244,10 +244,7 @@ mod tests {
     fn a_member_of_the_same_group_needs_no_evidence_unless_the_group_has_several_writers() {
         let member = |uuid, is_single| {
             let group = ("group_replication_group_name", "g");
-            server(
-                "8.4.0",
-                &[("server_uuid", uuid), group, ("group_replication_single_primary_mode", is_single)],
-            )
+            server("8.4.0", &[("server", uuid), group, ("group_replication_single_primary_mode", is_single)])
         };
         assert!(after(&member("a", "ON"), member("b", "ON")).is_known());
         assert!(!after(&member("a", "OFF"), member("b", "OFF")).is_known());

@@ -1,9 +1,9 @@
 //! Carries a connection of the client library.
 //!
-//! The library gives the password to any server that asks for it, cannot pin a certificate, panics at some
-//! answers, and takes no stream of ours. So it connects to a port on loopback that accepts one connection. The
-//! relay passes on the packets of the [login](crate::login) one by one, and then copies bytes. ADR 50 has the
-//! reasons.
+//! The library gives the password to any server that asks for it, cannot pin a certificate, panics
+//! at some answers, and takes no stream of ours. So it connects to a port on loopback that accepts
+//! one connection. The relay passes on the packets of the [login](crate::login) one by one, and
+//! then copies bytes. ADR 50 has the reasons.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -104,8 +104,8 @@ async fn copy_answers(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite 
     Ok(())
 }
 
-/// Finds the packets at which the library would panic. It reserves memory for any number of columns, which the
-/// first packet of a result states. It also expects each row to have a byte.
+/// Finds the packets at which the library would panic. It reserves memory for any number of
+/// columns, which the first packet of a result states. It also expects each row to have a byte.
 #[derive(Debug, Default)]
 struct Answers {
     /// What has arrived of a packet's header and its first byte.
@@ -117,7 +117,8 @@ struct Answers {
 }
 
 impl Answers {
-    /// Follows the next `bytes`. Returns false at a number of columns with eight bytes, and at an empty packet.
+    /// Follows the next `bytes`. Returns false at a number of columns with eight bytes, and at an
+    /// empty packet.
     fn admit(&mut self, mut bytes: &[u8]) -> bool {
         loop {
             let skipped = self.rest.min(bytes.len());
@@ -180,8 +181,9 @@ impl<S: Stream + 'static> Packets<S> {
         self.stream.flush().await
     }
 
-    /// Ends the connection so that the server logs no warning, and lets it send what it still has to. These bytes
-    /// cannot complete a call that was cut off, because a call ends with a parenthesis.
+    /// Ends the connection so that the server logs no warning, and lets it send what it still has
+    /// to. These bytes cannot complete a call that was cut off, because a call ends with a
+    /// parenthesis.
     pub(crate) async fn quit(&mut self) -> io::Result<()> {
         self.number = 0;
         self.write(&[QUIT]).await?;

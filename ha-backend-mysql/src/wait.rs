@@ -1,7 +1,7 @@
 //! Waits in the server until the watches of a session have something to read, by `hatk_wait_v2`.
 //!
-//! A wait is only a hint. The watches read when it ends, and also if it does not. A call cannot be interrupted,
-//! so a new watch needs a second wait, and beyond that the watches poll.
+//! A wait is only a hint. The watches read when it ends, and also if it does not. A call cannot be
+//! interrupted, so a new watch needs a second wait, and beyond that the watches poll.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -41,8 +41,8 @@ impl Waits {
         Arc::new(Self { state: Mutex::default(), ended })
     }
 
-    /// Returns whether a wait will end when an entry with one of the `checksums` changes after `seen`. It begins
-    /// one if it needs to and can.
+    /// Returns whether a wait will end when an entry with one of the `checksums` changes after
+    /// `seen`. It begins one if it needs to and can.
     pub(crate) fn cover(
         self: &Arc<Self>,
         session: &Arc<SessionInner>,

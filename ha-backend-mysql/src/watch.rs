@@ -25,7 +25,8 @@ const WATCH: &str = "watch";
 const PAUSE_MIN: Duration = Duration::from_millis(2);
 /// The pause during a wait, which usually ends sooner. Only a poll notices an outage.
 const PAUSE_MAX: Duration = Duration::from_millis(1_250);
-/// How often a poll checks that the watched entries still exist. The log lacks a row that was deleted by hand.
+/// How often a poll checks that the watched entries still exist. The log lacks a row that was
+/// deleted by hand.
 const AUDIT_EVERY: Duration = Duration::from_secs(10);
 /// The most snapshots of one call.
 const SNAPSHOTS_MAX: usize = 64;

@@ -160,7 +160,8 @@ impl PostgresConfig {
         })
     }
 
-    /// The login methods that the server at `endpoint` may ask for. An `sslmode` says how far the user trusts it.
+    /// The login methods that the server at `endpoint` may ask for. An `sslmode` says how far the
+    /// user trusts it.
     pub(crate) fn methods(&self, endpoint: &Endpoint) -> Methods {
         let default = if self.tls.is_chosen || !endpoint.is_tcp() { Methods::Any } else { Methods::Safe };
         self.login.methods.clone().unwrap_or(default)

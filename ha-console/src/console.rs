@@ -48,14 +48,15 @@ impl Console {
         self
     }
 
-    /// Lets every client view the console. Use it behind the service's own login. Changes still need the token.
+    /// Lets every client view the console. Use it behind the service's own login. Changes still
+    /// need the token.
     pub fn public(mut self) -> Self {
         self.access.is_public = true;
         self
     }
 
-    /// Like [`login`](Self::login), and that user may also transfer, drain, pause, redrive, cancel, delete dead
-    /// letters and run jobs.
+    /// Like [`login`](Self::login), and that user may also transfer, drain, pause, redrive, cancel,
+    /// delete dead letters and run jobs.
     ///
     /// An observer opens a session for each change, so it needs write permission.
     pub fn allow_changes(mut self, login: Login) -> Self {

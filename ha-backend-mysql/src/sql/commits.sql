@@ -18,9 +18,9 @@ end;
 -- kinds. `deletions` repeats the steps that delete, which saves reading the others again. The byte FD
 -- follows each of the `takes`.
 --
--- The answer is the state, the refused transactions and the failed steps. Its last columns are for the takes:
--- the steps and the data that they have added, and how many items each has claimed. If there are read-backs or
--- such items, a later state and the answer of `hatk_pages_v2` follow.
+-- The answer is the state, the refused transactions and the failed steps. Its last columns are for
+-- the takes: the steps and the data that they have added, and how many items each has claimed. If
+-- there are read-backs or such items, a later state and the answer of `hatk_pages_v2` follow.
 create procedure hatk_commit_v2(in_space varbinary(200), in_session bigint, known_generation bigint,
     known_revision bigint, in_ttl bigint, in_epoch bigint, in_slot int, in_number bigint,
     granting bigint, putting bigint, deleting bigint, steps longtext charset latin1,

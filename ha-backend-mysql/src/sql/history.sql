@@ -31,8 +31,8 @@ end;
 
 -- Whether the store names this server and these tables.
 --
--- `restoring` is not null if a dump seems to be half restored, and then tells that restore from others. A dump
--- replaces `hatk_store` last, and fills each table after it has created it.
+-- `restoring` is not null if a dump seems to be half restored, and then tells that restore from
+-- others. A dump replaces `hatk_store` last, and fills each table after it has created it.
 create procedure hatk_is_own_v2(out is_own boolean, out since bigint, out was_new boolean, out restoring bigint)
 sql security invoker
 begin

@@ -63,9 +63,9 @@ end;
 
 -- Sends the state, and the answer of `hatk_pages_v2`.
 --
--- With `since`, two results come between them: the revision up to which the log is pruned, and the entries that
--- have changed since, if `watched` has the checksum of their place or their key. A deleted entry has only a place,
--- a name and `created`.
+-- With `since`, two results come between them: the revision up to which the log is pruned, and the
+-- entries that have changed since, if `watched` has the checksum of their place or their key. A
+-- deleted entry has only a place, a name and `created`.
 create procedure hatk_read_v2(in_space varbinary(200), in_session bigint, known_generation bigint,
     known_revision bigint, in_ttl bigint, since bigint, watched longtext charset latin1,
     wanted longtext charset latin1, places longtext charset latin1, pages longblob, data longblob)
@@ -142,7 +142,7 @@ begin
 end;
 
 -- Tells a new connection whether this server is the one to use. It is installed last, so its presence
--- shows that all others exist. `show` also works for the variables that a server lacks.
+-- shows that all others exist.
 create procedure hatk_probe_v2() sql security invoker
 begin
     declare own_server varbinary(1024);
@@ -152,10 +152,21 @@ begin
     call hatk_witness_v2(false, own_server, own_start, own_tables);
     select is_own, since, (select coalesce(max(promotions), 0) from hatk_store), own_server, restoring;
     select origin, server, cluster, claimed = since, is_accepted from hatk_primary;
-    show global variables where variable_name in ('version', 'max_allowed_packet', 'read_only',
-        'innodb_read_only', 'server_uuid', 'server_id', 'log_bin', 'wsrep_on',
-        'group_replication_group_name', 'group_replication_single_primary_mode',
-        'innodb_flush_log_at_trx_commit', 'sync_binlog');
+    select 'version', @@version
+    union all select 'max_allowed_packet', @@global.max_allowed_packet
+    union all select 'read_only', if($is_read_only, 'ON', 'OFF')
+    union all select 'server', /*!80000 @@server_uuid */ /*M! @@global.server_id */
+    union all select 'log_bin', if(@@log_bin, 'ON', 'OFF')
+    union all select 'innodb_flush_log_at_trx_commit', @@innodb_flush_log_at_trx_commit
+    union all select 'sync_binlog', @@sync_binlog;
+    -- Only `show` can ask for a variable that a server may lack. A busy MySQL answers ten of those
+    -- a second, so it is spared them unless it can be in a cluster.
+    if exists (select 1 from information_schema.plugins where plugin_name in ('wsrep', 'group_replication')) then
+        show global variables where variable_name in
+            ('wsrep_on', 'group_replication_group_name', 'group_replication_single_primary_mode');
+    else
+        select '', '' limit 0;
+    end if;
     show global status where variable_name in ('slaves_connected', 'rpl_semi_sync_source_clients',
         'rpl_semi_sync_master_clients', 'wsrep_cluster_state_uuid');
 end;

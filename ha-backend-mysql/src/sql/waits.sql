@@ -5,8 +5,8 @@
 -- lock. No commit needs that lock, and the call releases it before it answers. Where the server refuses named
 -- locks, as Galera can, each waiter polls by itself with the pause `alone`.
 --
--- While commits follow each other without a gap, each waiter has to look at the log. It then slows down to half of
--- that pause.
+-- While commits follow each other without a gap, each waiter has to look at the log. It then slows
+-- down to half of that pause.
 create procedure hatk_wait_v2(in_space varbinary(200), in_session bigint, seen bigint,
     watched longtext charset latin1, alone double) sql security invoker
 begin

@@ -34,7 +34,8 @@ fn a_dump_is_restored_whole_beside_running_nodes() {
         let restoring = async {
             soon("the first grant", grants.subscribe().changed()).await.unwrap();
             let dump = need(server.dump_with(&["--routines"]));
-            // The pauses let the nodes meet each table and procedure while it is missing, and each empty table.
+            // The pauses let the nodes meet each table and procedure while it is missing, and each
+            // empty table.
             let slow = dump.replace("\nCREATE TABLE", "\ndo sleep(0.1); CREATE TABLE");
             let slow = slow.replace("\nLOCK TABLES", "\ndo sleep(0.1); LOCK TABLES");
             let slow = slow.replace("\nDELIMITER ;;", "\ndo sleep(0.03);\nDELIMITER ;;");

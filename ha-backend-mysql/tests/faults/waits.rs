@@ -5,7 +5,7 @@ use std::time::Duration;
 use ha_conformance::servers::Test;
 use ha_conformance::servers::mysql::Mysql;
 use ha_conformance::servers::testbed::{NAMESPACE, run};
-use ha_core::spi::{Revision, WatchTarget};
+use ha_core::spi::{Revision, WatchEvent, WatchTarget};
 use mysql_async::prelude::Queryable;
 use tokio::task::JoinHandle;
 
@@ -15,6 +15,7 @@ use crate::support::config;
 pub(crate) const TESTS: &[Test] = ha_conformance::tests!("waits":
     waiters_share_one_poll_and_each_ends_at_its_own_change,
     a_waiter_polls_alone_where_named_locks_are_refused,
+    a_watch_reports_a_change_although_its_wait_never_answers,
     a_session_sends_nothing_that_ties_it_to_a_server_of_a_proxy,
 );
 
@@ -27,7 +28,8 @@ fn with_endless_waits(change: impl Fn(String) -> String) -> Mysql {
     server
 }
 
-/// Waits for a change of the entry `name`. The connection stays open and silent afterwards, as if it were frozen.
+/// Waits for a change of the entry `name`. The connection stays open and silent afterwards, as if
+/// it were frozen.
 async fn wait(server: &Mysql, seen: Revision, name: &str) -> JoinHandle<mysql_async::Conn> {
     let checksum = crc32fast::hash(&[NAMESPACE.as_bytes(), b"\xffthings\xff", name.as_bytes()].concat());
     let call = format!("call hatk_wait_v2('{NAMESPACE}', 0, {}, '{checksum}', 0.05)", seen.as_u64());
@@ -68,8 +70,22 @@ fn a_waiter_polls_alone_where_named_locks_are_refused() {
     run(assert_each_ends_at_its_own_change(&server, 2));
 }
 
-/// ProxySQL keeps a connection on the writer after a `set` that it does not track, and then refuses each query
-/// that a rule sends to the readers.
+fn a_watch_reports_a_change_although_its_wait_never_answers() {
+    let server = with_endless_waits(|script| script.replace("waiting: loop", "do sleep(900); waiting: loop"));
+    run(async {
+        let writer = open(&server.url()).await.unwrap();
+        let watcher = open(&format!("{}?timeout=600s", server.url())).await.unwrap();
+        let mut watch = watcher.watch(WatchTarget::Collection(things()));
+        watch.next().await.unwrap();
+        until(&server, "sum(state = 'User sleep') > 0 from information_schema.processlist").await;
+        write(&*writer, put("a")).await;
+        let event = soon("the change", watch.next()).await.unwrap();
+        assert!(matches!(event, WatchEvent::Changed { .. }), "{event:?}");
+    });
+}
+
+/// ProxySQL keeps a connection on the writer after a `set` that it does not track, and then refuses
+/// each query that a rule sends to the readers.
 fn a_session_sends_nothing_that_ties_it_to_a_server_of_a_proxy() {
     let server = start(&["general_log=1", "log_output=TABLE"]);
     let sent = "from mysql.general_log where user_host like '%[app]%' and command_type = 'Query'";

@@ -11,9 +11,9 @@ const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Tells a store that is being restored from one that needs a repair. Keep one for each backend.
 ///
-/// A table or a row that a process adds can abort the restore of a dump, and with it that of the service's own
-/// tables. A store that was dropped for good looks the same at first. So a process repairs it only once it has
-/// seen it in the same state for five seconds.
+/// A table or a row that a process adds can abort the restore of a dump, and with it that of the
+/// service's own tables. A store that was dropped for good looks the same at first. So a process
+/// repairs it only once it has seen it in the same state for five seconds.
 #[derive(Debug, Default)]
 pub struct Restore(Mutex<Option<(u64, Instant)>>);
 

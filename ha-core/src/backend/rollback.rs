@@ -64,7 +64,8 @@ impl RollbackState {
     }
 
     /// Checks the wall clock by which the store ends sessions. It showed `time` in an answer of
-    /// `generation` and `hold`, to a request that was `sent` before `now`. Call it before [`follow`](Self::follow).
+    /// `generation` and `hold`, to a request that was `sent` before `now`. Call it before
+    /// [`follow`](Self::follow).
     ///
     /// A step forwards ends sessions early, so it counts as a rollback. The answer is then of an older
     /// generation. The next request names a generation that the store lacks, which makes it hold grants

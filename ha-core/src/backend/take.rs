@@ -17,7 +17,8 @@ pub fn take_guards(take: &Take, wanted: &Wanted) -> Vec<Guard> {
     [Guard::Absent(take.record().clone()), tally].into_iter().chain(entry).collect()
 }
 
-/// The answer to `txn` once it is applied at `revision`. `taken` are the operations of its take, if it has one.
+/// The answer to `txn` once it is applied at `revision`. `taken` are the operations of its take, if
+/// it has one.
 #[must_use]
 pub fn committed(
     txn: &Txn,

@@ -258,9 +258,9 @@ impl Mover {
         Self { open_spill: Some(Arc::new(open)), ..self }
     }
 
-    /// Says that an export is to replace the file that `earlier` describes. The export then fails with `InUse`
-    /// if that file is of another namespace, or if this one was emptied since. A move or a restore keeps a
-    /// namespace the same.
+    /// Says that an export is to replace the file that `earlier` describes. The export then fails
+    /// with `InUse` if that file is of another namespace, or if this one was emptied since. A move
+    /// or a restore keeps a namespace the same.
     pub fn replacing(self, earlier: ExportInfo) -> Self {
         Self { earlier: Some(earlier), ..self }
     }
@@ -355,8 +355,9 @@ impl Mover {
     /// the caller.
     ///
     /// # Guarantees
-    /// The file shows one state of the namespace if the store has [snapshots](crate::spi::MoveHooks::snapshot).
-    /// Redis and ZooKeeper have none. There, other transactions can be torn, but:
+    /// The file shows one state of the namespace if the store has
+    /// [snapshots](crate::spi::MoveHooks::snapshot). Redis and ZooKeeper have none. There, other
+    /// transactions can be torn, but:
     /// * nothing is missing that existed throughout the call;
     /// * no item that was done before the call runs again, and the items of each key keep their order;
     /// * an item is done in the file only if the items that its completion has added are in the file, and the

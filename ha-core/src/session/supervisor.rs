@@ -783,8 +783,8 @@ fn lost_early() -> Error {
     )
 }
 
-/// The error of `connect` after its last attempt. A backend passes over a server whose certificate it rejects,
-/// because another one may do. Once none has, that is no outage.
+/// The error of `connect` after its last attempt. A backend passes over a server whose certificate
+/// it rejects, because another one may do. Once none has, that is no outage.
 fn as_final(error: Error) -> Error {
     if !error.is_transient() || !error.reason().contains("invalid peer certificate") {
         return error;

@@ -129,9 +129,9 @@ impl TlsClient {
         handshake(Arc::clone(&self.config), self.name(host)?, stream).await
     }
 
-    /// Like [`connect`](Self::connect), but it judges the certificate after the handshake. So the caller can take
-    /// its leave of a server that counts broken handshakes against a host. That server sees the client's
-    /// certificate in any case.
+    /// Like [`connect`](Self::connect), but it judges the certificate after the handshake. So the
+    /// caller can take its leave of a server that counts broken handshakes against a host. That
+    /// server sees the client's certificate in any case.
     ///
     /// # Errors
     /// If the connection fails. The inner error is for a certificate that is not trusted.

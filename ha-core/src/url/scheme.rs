@@ -44,7 +44,8 @@ pub enum Scheme {
     Custom,
     /// `kubernetes:`, the API server of the pod's cluster or of a kubeconfig.
     Kubernetes,
-    /// `mysql:`, `mysql2:` or `mariadb:`, also with a driver as in `mysql+pymysql:`. Options decide about TLS.
+    /// `mysql:`, `mysql2:` or `mariadb:`, also with a driver as in `mysql+pymysql:`. Options decide
+    /// about TLS.
     Mysql,
 }
 

@@ -343,8 +343,9 @@ impl Unit<'_> {
         ))
     }
 
-    /// Waits for up to a default hold while the store holds grants back. On Redis the first session after a restart
-    /// begins that hold, so a nightly `--try` would otherwise fail however much later it comes.
+    /// Waits for up to a default hold while the store holds grants back. On Redis the first session
+    /// after a restart begins that hold, so a nightly `--try` would otherwise fail however much
+    /// later it comes.
     async fn wait_out_hold(&self, node: &Coordinator) {
         // There `acquire` catches up.
         if node.capabilities().expiry_needs_session || !node.health().recovering {
