@@ -59,7 +59,7 @@ impl Backend for Plain<MemoryBackend> {
 #[async_trait]
 impl Session for Plain<Arc<dyn Session>> {
     // Not forwarded: `move_hooks`, `clock`, `condition`, `risks`, `catch_up`, `doubts` and
-    // `close_last`, all optional.
+    // Not forwarded: `close_last`, all optional.
 
     fn id(&self) -> &SessionId {
         self.inner.id()
