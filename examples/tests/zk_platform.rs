@@ -20,7 +20,9 @@ const PACE: on_servers::Pace = on_servers::Pace { ttl: 4, together: 4, patience:
 
 fn the_platform_passes_its_verification_while_servers_of_its_store_are_killed() {
     let zookeeper = need(ZooKeeper::builder().members(3).start());
-    let url = format!("zk://{}/platform?release=any", zookeeper.addresses().join(","));
+    // The last release does not know this option, so its soak runs on the newest servers instead.
+    let options = if std::env::var_os("HA_TEST_BESIDE").is_some() { "" } else { "?release=any" };
+    let url = format!("zk://{}/platform{options}", zookeeper.addresses().join(","));
     on_servers::passes_its_verification(
         &url,
         PACE,
