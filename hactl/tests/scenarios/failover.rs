@@ -179,7 +179,7 @@ fn a_command_that_forks_without_end_is_killed(site: &Site) {
 fn the_judge_sees_two_services_when_a_frozen_node_is_declared_dead(site: &Site) {
     let mut frozen = site.candidate("a", "--ttl 60s");
     site.wait_for_start(0);
-    let _next = site.candidate("b", "");
+    let _next = site.candidate("b", "--ttl 60s");
     site.wait_until_standing("b");
     frozen.0.stop();
     site.fails("hactl end a", 2, "--dead");
