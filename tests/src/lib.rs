@@ -96,7 +96,7 @@
 //! | fail a wait of your own as a timeout, which a runner may retry | [`timed_out`] |
 //!
 //! The hidden modules serve the toolkit's own tests: the cases, the simulator, the checkers of
-//! histories, the benchmarks and the data of releases.
+//! histories, the benchmarks, the data of releases and the wrapper of backends.
 
 #![expect(clippy::unwrap_used, clippy::missing_panics_doc, reason = "a case fails by panicking")]
 #![cfg_attr(test, expect(dead_code, unused_imports, unused_macros, reason = "the cases are left out"))]
@@ -137,6 +137,8 @@ pub mod servers;
 #[doc(hidden)]
 pub mod sim;
 mod timeout;
+#[doc(hidden)]
+pub mod wrap;
 
 pub use case::Need;
 #[doc(hidden)]

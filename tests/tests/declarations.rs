@@ -5,11 +5,9 @@ use std::process::{Command, ExitCode};
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
-use ha_conformance::{Faults, Harness, MemoryHarness, Missing, Need, Store, Suite};
-use ha_core::Error;
+use ha_conformance::{Faults, Harness, MemoryHarness, Missing, Need, Store, Suite, wrap};
 use ha_core::memory::MemoryBackend;
-use ha_core::spi::{Backend, Capabilities, Name, Session, SessionRequest};
+use ha_core::spi::{Backend, Name};
 use libtest_mimic::{Arguments, Trial};
 
 const TARGET: &str = "HA_TEST_TARGET";
@@ -80,17 +78,11 @@ fn main() -> ExitCode {
 
 /// The in-memory backend without a clock, and without faults.
 #[derive(Clone, Debug)]
-struct Plain {
-    backend: MemoryBackend,
-    capabilities: Capabilities,
-}
+struct Plain(Arc<dyn Backend>);
 
 impl Plain {
     fn new() -> Self {
-        let backend = MemoryBackend::new();
-        let mut capabilities = backend.capabilities().clone();
-        capabilities.has_clock = false;
-        Self { backend, capabilities }
+        Self(wrap::with_capabilities(Arc::new(MemoryBackend::new()), |able| able.has_clock = false))
     }
 }
 
@@ -110,21 +102,10 @@ impl Harness for Plain {
 
 impl Store for Plain {
     fn connect(&self, _: &Name) -> Arc<dyn Backend> {
-        Arc::new(self.clone())
+        Arc::clone(&self.0)
     }
 
     fn faults(&self) -> Option<Arc<dyn Faults>> {
         None
-    }
-}
-
-#[async_trait]
-impl Backend for Plain {
-    fn capabilities(&self) -> &Capabilities {
-        &self.capabilities
-    }
-
-    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        self.backend.open_session(request).await
     }
 }

@@ -16,11 +16,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::Error;
-use ha_core::spi::{Backend, Capabilities, Name, Session, SessionRequest};
+use ha_core::spi::{Backend, Name, Session, SessionRequest};
 
 use super::link::Link;
 use super::session::FaultySession;
 use super::{Fault, FaultKind, Faults};
+use crate::wrap::{self, Hooks};
 
 const OPEN: &str = "open a session";
 
@@ -76,7 +77,7 @@ impl FaultInjector {
     /// Wraps `backend` so that its calls meet the faults of `node`.
     #[must_use]
     pub fn lead(&self, node: &Name, backend: Arc<dyn Backend>) -> Arc<dyn Backend> {
-        Arc::new(FaultyBackend { backend, link: self.link(node) })
+        wrap::with_hooks(backend, Arc::new(FaultyBackend { link: self.link(node) }))
     }
 
     fn link(&self, node: &Name) -> Arc<Link> {
@@ -109,23 +110,25 @@ impl Faults for FaultInjector {
     }
 }
 
-/// A backend behind a link.
+/// The hooks of a backend behind a link.
 #[derive(Debug)]
 struct FaultyBackend {
-    backend: Arc<dyn Backend>,
     link: Arc<Link>,
 }
 
 #[async_trait]
-impl Backend for FaultyBackend {
-    fn capabilities(&self) -> &Capabilities {
-        self.backend.capabilities()
+impl Hooks for FaultyBackend {
+    fn for_session(&self, request: &SessionRequest) -> Option<Arc<dyn Hooks>> {
+        Some(Arc::new(FaultySession::new(Arc::clone(&self.link), Arc::clone(&request.runtime))))
     }
 
     /// If the reply is lost, the new session owns nothing and expires after its ttl.
-    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
+    async fn on_open_session(
+        &self,
+        backend: &dyn Backend,
+        request: SessionRequest,
+    ) -> Result<Arc<dyn Session>, Error> {
         let runtime = Arc::clone(&request.runtime);
-        let session = self.link.call(&*runtime, OPEN, self.backend.open_session(request)).await?;
-        Ok(Arc::new(FaultySession::new(session, Arc::clone(&self.link), runtime)))
+        self.link.call(&*runtime, OPEN, backend.open_session(request)).await
     }
 }

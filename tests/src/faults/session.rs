@@ -1,4 +1,4 @@
-//! A session whose calls meet the faults of a link.
+//! The hooks of a session whose calls meet the faults of a link.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,8 +7,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use ha_core::runtime::Runtime;
 use ha_core::spi::{
-    ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks, Outcome, Page, Renewal,
-    Risk, Session, SessionId, StoreCondition, Txn, WatchStream, WatchTarget,
+    ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session,
+    SessionId, Txn, WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
 use tokio::sync::oneshot;
@@ -17,6 +17,7 @@ use super::CommitFault;
 use super::commit::{DelayedCommit, SentCommit};
 use super::link::{Link, cut_off, within};
 use super::watch::Watch;
+use crate::wrap::Hooks;
 
 const RENEW: &str = "renew session";
 const COMMIT: &str = "commit";
@@ -29,40 +30,29 @@ const RESOLVED_AFTER: Duration = Duration::from_millis(5);
 
 #[derive(Debug)]
 pub(super) struct FaultySession {
-    session: Arc<dyn Session>,
     link: Arc<Link>,
     runtime: Arc<dyn Runtime>,
     doubts: AtomicU64,
 }
 
 impl FaultySession {
-    pub(super) fn new(session: Arc<dyn Session>, link: Arc<Link>, runtime: Arc<dyn Runtime>) -> Self {
-        Self { session, link, runtime, doubts: AtomicU64::new(0) }
+    pub(super) fn new(link: Arc<Link>, runtime: Arc<dyn Runtime>) -> Self {
+        Self { link, runtime, doubts: AtomicU64::new(0) }
     }
 }
 
 #[async_trait]
-impl Session for FaultySession {
-    // Not forwarded: `close_last`, whose default goes through the faults of `close`.
-
-    fn id(&self) -> &SessionId {
-        self.session.id()
-    }
-
-    fn ttl(&self) -> Option<Duration> {
-        self.session.ttl()
-    }
-
-    async fn renew(&self) -> Result<Renewal, Error> {
+impl Hooks for FaultySession {
+    async fn on_renew(&self, session: &Arc<dyn Session>) -> Result<Renewal, Error> {
         if self.link.state().renewals_fail {
             return Err(Error::new(ErrorKind::Unavailable, RENEW).because("renewals of this node fail"));
         }
-        self.link.call(&*self.runtime, RENEW, self.session.renew()).await
+        self.link.call(&*self.runtime, RENEW, session.renew()).await
     }
 
     /// After sending, this waits for the reply without a timeout, because only the reply tells the
     /// outcome.
-    async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let fault = self.link.next_commit();
         let txn = match fault {
             CommitFault::LoseRequest => {
@@ -70,14 +60,14 @@ impl Session for FaultySession {
                 return Err(lost.because("an injected fault lost the request; it will never arrive"));
             }
             CommitFault::Delay(delay) => {
-                let late = DelayedCommit::new(&self.session, &self.runtime, txn, delay);
+                let late = DelayedCommit::new(session, &self.runtime, txn, delay);
                 late.arrive().await.ok_or_else(|| cut_off(COMMIT))?
             }
             CommitFault::Pass | CommitFault::LoseReply => txn,
         };
         self.link.pass_request(&*self.runtime, COMMIT).await?;
         self.link.yield_if_set().await;
-        let mut sent = SentCommit::send(&self.session, &self.runtime, txn).await;
+        let mut sent = SentCommit::send(session, &self.runtime, txn).await;
         self.link.yield_if_set().await;
         if fault == CommitFault::LoseReply {
             self.runtime.sleep_until(self.runtime.now() + RESOLVED_AFTER).await;
@@ -87,52 +77,47 @@ impl Session for FaultySession {
         sent.answer().await
     }
 
-    fn doubts(&self) -> u64 {
-        self.session.doubts() + self.doubts.load(Ordering::Relaxed)
+    fn on_doubts(&self, session: &dyn Session) -> u64 {
+        session.doubts() + self.doubts.load(Ordering::Relaxed)
     }
 
-    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
-        self.link.call(&*self.runtime, LIST, self.session.list(collection, page)).await
+    async fn on_list(
+        &self,
+        session: &Arc<dyn Session>,
+        collection: &Collection,
+        page: Page,
+    ) -> Result<Listing, Error> {
+        self.link.call(&*self.runtime, LIST, session.list(collection, page)).await
     }
 
-    async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
-        self.link.call(&*self.runtime, LIST, self.session.collections(page)).await
+    async fn on_collections(
+        &self,
+        session: &Arc<dyn Session>,
+        page: CollectionPage,
+    ) -> Result<CollectionNames, Error> {
+        self.link.call(&*self.runtime, LIST, session.collections(page)).await
     }
 
-    async fn clock(&self) -> Result<ClockReading, Error> {
-        self.link.call(&*self.runtime, LIST, self.session.clock()).await
+    async fn on_clock(&self, session: &Arc<dyn Session>) -> Result<ClockReading, Error> {
+        self.link.call(&*self.runtime, LIST, session.clock()).await
     }
 
-    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
-        self.session.condition().await
+    fn on_watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
+        let watch =
+            Watch::open(Arc::clone(session), Arc::clone(&self.link), Arc::clone(&self.runtime), target);
+        WatchStream::new(watch)
     }
 
-    async fn risks(&self) -> Result<Vec<Risk>, Error> {
-        self.session.risks().await
-    }
-
-    async fn catch_up(&self) -> Result<(), Error> {
-        self.session.catch_up().await
-    }
-
-    fn move_hooks(&self) -> Option<Arc<dyn MoveHooks>> {
-        self.session.move_hooks()
-    }
-
-    fn watch(&self, target: WatchTarget) -> WatchStream {
-        let (session, link) = (Arc::clone(&self.session), Arc::clone(&self.link));
-        WatchStream::new(Watch::open(session, link, Arc::clone(&self.runtime), target))
-    }
-
-    async fn end(&self, other: &SessionId) -> Result<(), Error> {
-        self.link.call(&*self.runtime, END, self.session.end(other)).await
+    async fn on_end(&self, session: &Arc<dyn Session>, other: &SessionId) -> Result<(), Error> {
+        self.link.call(&*self.runtime, END, session.end(other)).await
     }
 
     /// Keeps trying in the background until the request gets through, or until the ttl has passed
     /// and the session has expired anyway.
-    async fn close(&self) -> Result<(), Error> {
-        let (session, link, runtime) =
-            (Arc::clone(&self.session), Arc::clone(&self.link), Arc::clone(&self.runtime));
+    async fn on_close(&self, session: &Arc<dyn Session>) -> Result<(), Error> {
+        let session = Arc::clone(session);
+        let link = Arc::clone(&self.link);
+        let runtime = Arc::clone(&self.runtime);
         let (closed, answered) = oneshot::channel();
         let closing = async move {
             let open = link.until(|state| !state.requests_stop);
@@ -145,5 +130,10 @@ impl Session for FaultySession {
         self.runtime.spawn("close a session", Box::pin(closing));
         let waited = within(&*self.runtime, self.link.timeout(), answered).await;
         waited.and_then(Result::ok).unwrap_or_else(|| Err(cut_off(CLOSE)))
+    }
+
+    /// Goes through the faults of `close`.
+    async fn on_close_last(&self, session: &Arc<dyn Session>) -> Result<(), Error> {
+        self.on_close(session).await
     }
 }

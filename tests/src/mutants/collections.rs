@@ -6,7 +6,8 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{CollectionNames, CollectionPage, Session};
 
-use super::{Defect, Mutant};
+use super::Mutant;
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new("collections_are_cut_in_silence", "collections::pages_find_every_collection_once", || {
@@ -29,8 +30,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
 struct Cut;
 
 #[async_trait]
-impl Defect for Cut {
-    async fn collections(
+impl Hooks for Cut {
+    async fn on_collections(
         &self,
         session: &Arc<dyn Session>,
         page: CollectionPage,
@@ -46,8 +47,8 @@ impl Defect for Cut {
 struct Overlapping;
 
 #[async_trait]
-impl Defect for Overlapping {
-    async fn collections(
+impl Hooks for Overlapping {
+    async fn on_collections(
         &self,
         session: &Arc<dyn Session>,
         page: CollectionPage,
@@ -68,8 +69,8 @@ impl Defect for Overlapping {
 struct Shallow;
 
 #[async_trait]
-impl Defect for Shallow {
-    async fn collections(
+impl Hooks for Shallow {
+    async fn on_collections(
         &self,
         session: &Arc<dyn Session>,
         page: CollectionPage,

@@ -9,7 +9,8 @@ use ha_core::spi::{Collection, Listing, Outcome, Page, Session, Txn};
 use ha_core::{Error, ErrorKind};
 
 use super::relabel::Relabel;
-use super::{Defect, Mutant, rebuild};
+use super::{Mutant, rebuild};
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
@@ -50,8 +51,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
 struct NotAtomic;
 
 #[async_trait]
-impl Defect for NotAtomic {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for NotAtomic {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let outcome = session.commit(txn.clone()).await?;
         if matches!(outcome, Outcome::Conflict(_)) {
             for operation in txn.operations() {
@@ -67,8 +68,8 @@ impl Defect for NotAtomic {
 struct TwoSteps;
 
 #[async_trait]
-impl Defect for TwoSteps {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for TwoSteps {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let (first, second) = txn.operations().split_at(txn.operations().len() / 2);
         if first.is_empty() {
             return session.commit(txn).await;
@@ -95,8 +96,8 @@ impl Defect for TwoSteps {
 struct Repeating(AtomicU32);
 
 #[async_trait]
-impl Defect for Repeating {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for Repeating {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let outcome = session.commit(txn.clone()).await;
         match self.0.fetch_add(1, Ordering::Relaxed) % 3 {
             2 => session.commit(txn).await,
@@ -110,13 +111,13 @@ impl Defect for Repeating {
 struct SwappedRevisions;
 
 #[async_trait]
-impl Defect for SwappedRevisions {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for SwappedRevisions {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let swap = Relabel::revisions(|revision| revision ^ 1);
         Ok(swap.outcome(session.commit(swap.txn(&txn)).await?))
     }
 
-    async fn list(
+    async fn on_list(
         &self,
         session: &Arc<dyn Session>,
         collection: &Collection,
@@ -132,8 +133,8 @@ impl Defect for SwappedRevisions {
 struct ReadsFirst;
 
 #[async_trait]
-impl Defect for ReadsFirst {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for ReadsFirst {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let mut before = Vec::new();
         for read in txn.reads() {
             before.push(session.list(&read.collection, read.page.clone()).await?);
@@ -152,8 +153,8 @@ impl Defect for ReadsFirst {
 struct ReadsLater;
 
 #[async_trait]
-impl Defect for ReadsLater {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for ReadsLater {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let reads = txn.reads().to_vec();
         let mut outcome = session.commit(txn).await?;
         if let Outcome::Committed(committed) = &mut outcome {

@@ -10,7 +10,8 @@ use ha_core::spi::{
 use ha_core::{Error, ErrorKind};
 
 use super::watches::Filtering;
-use super::{Defect, Mutant, rebuild};
+use super::{Mutant, rebuild};
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
@@ -63,8 +64,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
 struct DeniesSuccess(AtomicU32);
 
 #[async_trait]
-impl Defect for DeniesSuccess {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for DeniesSuccess {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let outcome = session.commit(txn).await?;
         match self.0.fetch_add(1, Ordering::Relaxed) % 3 {
             2 => Err(Error::new(ErrorKind::Unavailable, "commit").because("no reply")),
@@ -78,8 +79,8 @@ impl Defect for DeniesSuccess {
 struct SendsTwice;
 
 #[async_trait]
-impl Defect for SendsTwice {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for SendsTwice {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         drop(session.commit(txn.clone()).await);
         session.commit(txn).await
     }
@@ -90,8 +91,8 @@ impl Defect for SendsTwice {
 struct Detached;
 
 #[async_trait]
-impl Defect for Detached {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for Detached {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let session = Arc::clone(session);
         match tokio::spawn(async move { session.commit(txn).await }).await {
             Ok(outcome) => outcome,
@@ -105,8 +106,8 @@ impl Defect for Detached {
 struct GrantsDuringHold;
 
 #[async_trait]
-impl Defect for GrantsDuringHold {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for GrantsDuringHold {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         match session.commit(txn.clone()).await {
             Err(error) if error.kind() == ErrorKind::Recovering => {}
             answer => return answer,
@@ -127,8 +128,8 @@ impl Defect for GrantsDuringHold {
 struct HoldsEverything;
 
 #[async_trait]
-impl Defect for HoldsEverything {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for HoldsEverything {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let granting = rebuild(&txn, txn.guards().to_vec(), txn.operations().to_vec()).granting();
         session.commit(granting).await
     }
@@ -139,8 +140,8 @@ impl Defect for HoldsEverything {
 struct IgnoresGeneration;
 
 #[async_trait]
-impl Defect for IgnoresGeneration {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for IgnoresGeneration {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         session.commit(txn.asked_in(Lineage::new(u64::MAX))).await
     }
 }
@@ -152,13 +153,13 @@ struct HidesRollback {
 }
 
 #[async_trait]
-impl Defect for HidesRollback {
-    async fn renew(&self, session: &Arc<dyn Session>) -> Result<Renewal, Error> {
+impl Hooks for HidesRollback {
+    async fn on_renew(&self, session: &Arc<dyn Session>) -> Result<Renewal, Error> {
         let renewal = session.renew().await?;
         Ok(if self.renewals { Renewal::new(Lineage::default()) } else { renewal })
     }
 
-    async fn list(
+    async fn on_list(
         &self,
         session: &Arc<dyn Session>,
         collection: &Collection,

@@ -6,7 +6,8 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{Guard, Operation, Outcome, Session, Txn};
 
-use super::{Defect, Mutant, now_at, rebuild};
+use super::{Mutant, now_at, rebuild};
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new("absent_is_not_checked", "guards::absent_refuses_an_existing_entry", || {
@@ -69,8 +70,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
 struct Loose(fn(Guard) -> Option<Guard>);
 
 #[async_trait]
-impl Defect for Loose {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for Loose {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let guards = txn.guards().iter().cloned().filter_map(self.0).collect();
         session.commit(rebuild(&txn, guards, txn.operations().to_vec())).await
     }
@@ -80,8 +81,8 @@ impl Defect for Loose {
 struct FirstGuardOnly;
 
 #[async_trait]
-impl Defect for FirstGuardOnly {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for FirstGuardOnly {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let guards = txn.guards().iter().take(1).cloned().collect();
         session.commit(rebuild(&txn, guards, txn.operations().to_vec())).await
     }
@@ -95,8 +96,8 @@ struct Overwriting {
 }
 
 #[async_trait]
-impl Defect for Overwriting {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for Overwriting {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let mut operations = txn.operations().to_vec();
         for operation in &mut operations {
             let stamp = match operation {
@@ -116,8 +117,8 @@ impl Defect for Overwriting {
 struct ConflictWithoutKeys;
 
 #[async_trait]
-impl Defect for ConflictWithoutKeys {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for ConflictWithoutKeys {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let mut outcome = session.commit(txn).await?;
         if let Outcome::Conflict(conflict) = &mut outcome {
             conflict.keys.clear();

@@ -23,15 +23,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::Error;
-use ha_core::spi::{
-    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Name, Outcome, Page, Renewal, Risk, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream,
-    WatchTarget,
-};
+use ha_core::spi::{Backend, Name, Page, Session, Txn};
 
 use crate::case::Case;
 use crate::faults::Faults;
 use crate::harness::{Harness, Missing, Store};
+use crate::wrap::{self, Hooks};
 
 /// A defect, and the case that must catch it.
 #[derive(Clone, Copy)]
@@ -41,7 +38,7 @@ pub struct Mutant {
     pub name: &'static str,
     /// The name of the case that fails on this mutant.
     pub caught_by: &'static str,
-    defect: fn() -> Arc<dyn Defect>,
+    defect: fn() -> Arc<dyn Hooks>,
 }
 
 impl fmt::Debug for Mutant {
@@ -71,7 +68,7 @@ pub fn all() -> impl Iterator<Item = &'static Mutant> {
 }
 
 impl Mutant {
-    const fn new(name: &'static str, caught_by: &'static str, defect: fn() -> Arc<dyn Defect>) -> Self {
+    const fn new(name: &'static str, caught_by: &'static str, defect: fn() -> Arc<dyn Hooks>) -> Self {
         Self { name, caught_by, defect }
     }
 
@@ -81,65 +78,10 @@ impl Mutant {
     }
 }
 
-/// The calls that a mutant overrides. The default of each method forwards to the sound backend.
-///
-/// All sessions of a store share one value.
-#[async_trait]
-trait Defect: fmt::Debug + Send + Sync + 'static {
-    async fn open(&self, backend: &dyn Backend, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        backend.open_session(request).await
-    }
-
-    fn id<'a>(&'a self, session: &'a dyn Session) -> &'a SessionId {
-        session.id()
-    }
-
-    fn ttl(&self, session: &dyn Session) -> Option<Duration> {
-        session.ttl()
-    }
-
-    async fn renew(&self, session: &Arc<dyn Session>) -> Result<Renewal, Error> {
-        session.renew().await
-    }
-
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
-        session.commit(txn).await
-    }
-
-    async fn list(
-        &self,
-        session: &Arc<dyn Session>,
-        collection: &Collection,
-        page: Page,
-    ) -> Result<Listing, Error> {
-        session.list(collection, page).await
-    }
-
-    async fn collections(
-        &self,
-        session: &Arc<dyn Session>,
-        page: CollectionPage,
-    ) -> Result<CollectionNames, Error> {
-        session.collections(page).await
-    }
-
-    fn watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
-        session.watch(target)
-    }
-
-    async fn end(&self, session: &Arc<dyn Session>, other: &SessionId) -> Result<(), Error> {
-        session.end(other).await
-    }
-
-    async fn close(&self, session: &Arc<dyn Session>) -> Result<(), Error> {
-        session.close().await
-    }
-}
-
 #[derive(Debug)]
 struct MutantHarness<H> {
     harness: H,
-    defect: fn() -> Arc<dyn Defect>,
+    defect: fn() -> Arc<dyn Hooks>,
 }
 
 impl<H: Harness> Harness for MutantHarness<H> {
@@ -175,15 +117,16 @@ impl<H: Harness> Harness for MutantHarness<H> {
 #[derive(Debug)]
 struct MutantStore {
     store: Arc<dyn Store>,
-    defect: Arc<dyn Defect>,
+    /// All sessions of the store share this value.
+    defect: Arc<dyn Hooks>,
 }
 
 impl MutantStore {
     fn mutate(&self, backend: Arc<dyn Backend>) -> Arc<dyn Backend> {
         // A defect may await where the original backend does not.
-        let mut capabilities = backend.capabilities().clone();
-        capabilities.commits_inline = false;
-        Arc::new(MutantBackend { backend, capabilities, defect: Arc::clone(&self.defect) })
+        let backend = wrap::with_capabilities(backend, |able| able.commits_inline = false);
+        let mutated = wrap::with_hooks(backend, Arc::clone(&self.defect));
+        wrap::with_hooks(mutated, Arc::new(PlainClose))
     }
 }
 
@@ -201,93 +144,14 @@ impl Store for MutantStore {
     }
 }
 
+/// Turns `close_last` into `close`, so that a defect of `close` affects both.
 #[derive(Debug)]
-struct MutantBackend {
-    backend: Arc<dyn Backend>,
-    capabilities: Capabilities,
-    defect: Arc<dyn Defect>,
-}
+struct PlainClose;
 
 #[async_trait]
-impl Backend for MutantBackend {
-    fn capabilities(&self) -> &Capabilities {
-        &self.capabilities
-    }
-
-    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        let session = self.defect.open(&*self.backend, request).await?;
-        Ok(Arc::new(MutantSession { session, defect: Arc::clone(&self.defect) }))
-    }
-}
-
-#[derive(Debug)]
-struct MutantSession {
-    session: Arc<dyn Session>,
-    defect: Arc<dyn Defect>,
-}
-
-#[async_trait]
-impl Session for MutantSession {
-    // Not forwarded: `close_last`, whose default goes through the faults of `close`.
-
-    fn id(&self) -> &SessionId {
-        self.defect.id(&*self.session)
-    }
-
-    fn ttl(&self) -> Option<Duration> {
-        self.defect.ttl(&*self.session)
-    }
-
-    async fn renew(&self) -> Result<Renewal, Error> {
-        self.defect.renew(&self.session).await
-    }
-
-    async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
-        self.defect.commit(&self.session, txn).await
-    }
-
-    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
-        self.defect.list(&self.session, collection, page).await
-    }
-
-    async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
-        self.defect.collections(&self.session, page).await
-    }
-
-    async fn clock(&self) -> Result<ClockReading, Error> {
-        self.session.clock().await
-    }
-
-    fn watch(&self, target: WatchTarget) -> WatchStream {
-        self.defect.watch(&self.session, target)
-    }
-
-    async fn end(&self, other: &SessionId) -> Result<(), Error> {
-        self.defect.end(&self.session, other).await
-    }
-
-    async fn close(&self) -> Result<(), Error> {
-        self.defect.close(&self.session).await
-    }
-
-    fn doubts(&self) -> u64 {
-        self.session.doubts()
-    }
-
-    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
-        self.session.condition().await
-    }
-
-    async fn risks(&self) -> Result<Vec<Risk>, Error> {
-        self.session.risks().await
-    }
-
-    async fn catch_up(&self) -> Result<(), Error> {
-        self.session.catch_up().await
-    }
-
-    fn move_hooks(&self) -> Option<Arc<dyn MoveHooks>> {
-        self.session.move_hooks()
+impl Hooks for PlainClose {
+    async fn on_close_last(&self, session: &Arc<dyn Session>) -> Result<(), Error> {
+        session.close().await
     }
 }
 

@@ -8,7 +8,8 @@ use ha_core::Error;
 use ha_core::spi::{Capabilities, Collection, Listing, Operation, Outcome, Page, Session, Txn};
 
 use super::relabel::Relabel;
-use super::{Defect, Mutant, rebuild};
+use super::{Mutant, rebuild};
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new("names_are_folded_to_lower_case", "names::any_text_is_a_name_of_its_own", || {
@@ -45,8 +46,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
 struct Renaming(fn(&str) -> String);
 
 #[async_trait]
-impl Defect for Renaming {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for Renaming {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let rename = Relabel::names(self.0);
         Ok(rename.outcome(session.commit(rename.txn(&txn)).await?))
     }
@@ -58,8 +59,8 @@ impl Defect for Renaming {
 struct Nested;
 
 #[async_trait]
-impl Defect for Nested {
-    async fn list(
+impl Hooks for Nested {
+    async fn on_list(
         &self,
         session: &Arc<dyn Session>,
         collection: &Collection,
@@ -83,8 +84,8 @@ impl Defect for Nested {
 struct Shortening(fn(&[u8]) -> usize);
 
 #[async_trait]
-impl Defect for Shortening {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for Shortening {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let shorten = |value: &mut Bytes| value.truncate((self.0)(value));
         let mut operations = txn.operations().to_vec();
         for operation in &mut operations {

@@ -7,7 +7,8 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{Collection, Listing, Name, Order, Page, Session};
 
-use super::{Defect, Mutant};
+use super::Mutant;
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
@@ -72,8 +73,8 @@ fn before(name: &Name) -> Name {
 struct OtherPage(fn(Page) -> Page);
 
 #[async_trait]
-impl Defect for OtherPage {
-    async fn list(
+impl Hooks for OtherPage {
+    async fn on_list(
         &self,
         session: &Arc<dyn Session>,
         collection: &Collection,
@@ -88,8 +89,8 @@ impl Defect for OtherPage {
 struct SilentCut;
 
 #[async_trait]
-impl Defect for SilentCut {
-    async fn list(
+impl Hooks for SilentCut {
+    async fn on_list(
         &self,
         session: &Arc<dyn Session>,
         collection: &Collection,
@@ -110,8 +111,8 @@ struct Cached {
 }
 
 #[async_trait]
-impl Defect for Cached {
-    async fn list(
+impl Hooks for Cached {
+    async fn on_list(
         &self,
         session: &Arc<dyn Session>,
         collection: &Collection,

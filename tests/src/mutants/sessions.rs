@@ -10,7 +10,8 @@ use ha_core::spi::{
     Backend, Entry, Operation, Outcome, Page, Renewal, Session, SessionId, SessionRequest, Txn,
 };
 
-use super::{Defect, Mutant, rebuild};
+use super::{Mutant, rebuild};
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
@@ -64,8 +65,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
 struct Outliving;
 
 #[async_trait]
-impl Defect for Outliving {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for Outliving {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let mut operations = txn.operations().to_vec();
         for operation in &mut operations {
             if let Operation::Create { owned, .. } = operation {
@@ -92,14 +93,14 @@ async fn owned(session: &dyn Session, created: &[ha_core::spi::Collection], owne
 struct OneByOne(Mutex<Vec<ha_core::spi::Collection>>);
 
 #[async_trait]
-impl Defect for OneByOne {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for OneByOne {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let used = txn.operations().iter().map(|operation| operation.key().collection().clone());
         self.0.lock().unwrap_or_else(PoisonError::into_inner).extend(used);
         session.commit(txn).await
     }
 
-    async fn close(&self, session: &Arc<dyn Session>) -> Result<(), Error> {
+    async fn on_close(&self, session: &Arc<dyn Session>) -> Result<(), Error> {
         let used = self.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
         for entry in owned(&**session, &used, session.id()).await {
             drop(session.commit(Txn::new().delete(entry.stamp().clone())).await);
@@ -114,8 +115,8 @@ impl Defect for OneByOne {
 struct Unclosed(Mutex<Vec<Arc<dyn Session>>>);
 
 #[async_trait]
-impl Defect for Unclosed {
-    async fn close(&self, session: &Arc<dyn Session>) -> Result<(), Error> {
+impl Hooks for Unclosed {
+    async fn on_close(&self, session: &Arc<dyn Session>) -> Result<(), Error> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::clone(session));
         Ok(())
     }
@@ -126,8 +127,8 @@ impl Defect for Unclosed {
 struct EntriesOnly;
 
 #[async_trait]
-impl Defect for EntriesOnly {
-    async fn end(&self, session: &Arc<dyn Session>, other: &SessionId) -> Result<(), Error> {
+impl Hooks for EntriesOnly {
+    async fn on_end(&self, session: &Arc<dyn Session>, other: &SessionId) -> Result<(), Error> {
         for segment in ["c", "d"] {
             let collection = ha_core::spi::Collection::parse(&["conformance", segment])?;
             for entry in owned(&**session, &[collection], other).await {
@@ -143,8 +144,8 @@ impl Defect for EntriesOnly {
 struct Unended;
 
 #[async_trait]
-impl Defect for Unended {
-    async fn end(&self, _: &Arc<dyn Session>, _: &SessionId) -> Result<(), Error> {
+impl Hooks for Unended {
+    async fn on_end(&self, _: &Arc<dyn Session>, _: &SessionId) -> Result<(), Error> {
         Ok(())
     }
 }
@@ -154,8 +155,8 @@ impl Defect for Unended {
 struct MembersLeft;
 
 #[async_trait]
-impl Defect for MembersLeft {
-    async fn end(&self, session: &Arc<dyn Session>, other: &SessionId) -> Result<(), Error> {
+impl Hooks for MembersLeft {
+    async fn on_end(&self, session: &Arc<dyn Session>, other: &SessionId) -> Result<(), Error> {
         let names = ha_core::spi::Collection::parse(&["_ha", "nodes", "box-1"])?;
         for entry in owned(&**session, &[names], other).await {
             drop(session.commit(Txn::new().delete(entry.stamp().clone())).await?);
@@ -169,8 +170,8 @@ impl Defect for MembersLeft {
 struct OneId(OnceLock<SessionId>);
 
 #[async_trait]
-impl Defect for OneId {
-    fn id<'a>(&'a self, session: &'a dyn Session) -> &'a SessionId {
+impl Hooks for OneId {
+    fn on_id<'a>(&'a self, session: &'a dyn Session) -> &'a SessionId {
         self.0.get_or_init(|| session.id().clone())
     }
 }
@@ -183,8 +184,12 @@ struct OtherTtl {
 }
 
 #[async_trait]
-impl Defect for OtherTtl {
-    async fn open(&self, backend: &dyn Backend, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
+impl Hooks for OtherTtl {
+    async fn on_open_session(
+        &self,
+        backend: &dyn Backend,
+        request: SessionRequest,
+    ) -> Result<Arc<dyn Session>, Error> {
         let ttl = request.ttl;
         match ttl {
             Some(ttl) => backend.open_session(request.with_ttl((self.granted)(ttl))).await,
@@ -192,7 +197,7 @@ impl Defect for OtherTtl {
         }
     }
 
-    fn ttl(&self, session: &dyn Session) -> Option<Duration> {
+    fn on_ttl(&self, session: &dyn Session) -> Option<Duration> {
         session.ttl().map(self.reported)
     }
 }
@@ -202,8 +207,12 @@ impl Defect for OtherTtl {
 struct CachedRenewal(Mutex<BTreeMap<SessionId, Renewal>>);
 
 #[async_trait]
-impl Defect for CachedRenewal {
-    async fn open(&self, backend: &dyn Backend, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
+impl Hooks for CachedRenewal {
+    async fn on_open_session(
+        &self,
+        backend: &dyn Backend,
+        request: SessionRequest,
+    ) -> Result<Arc<dyn Session>, Error> {
         let session = backend.open_session(request).await?;
         if session.ttl().is_some() {
             let renewal = session.renew().await?;
@@ -212,7 +221,7 @@ impl Defect for CachedRenewal {
         Ok(session)
     }
 
-    async fn renew(&self, session: &Arc<dyn Session>) -> Result<Renewal, Error> {
+    async fn on_renew(&self, session: &Arc<dyn Session>) -> Result<Renewal, Error> {
         let cached = self.0.lock().unwrap_or_else(PoisonError::into_inner).get(session.id()).copied();
         match cached {
             Some(renewal) => Ok(renewal),
@@ -226,8 +235,8 @@ impl Defect for CachedRenewal {
 struct EagerRenewal;
 
 #[async_trait]
-impl Defect for EagerRenewal {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for EagerRenewal {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         session.renew().await?;
         session.commit(txn).await
     }

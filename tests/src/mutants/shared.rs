@@ -6,8 +6,9 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{Change, Listing, Outcome, Session, Txn, WatchStream, WatchTarget};
 
+use super::Mutant;
 use super::watches::{Filtering, without_changes};
-use super::{Defect, Mutant};
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new("updates_are_not_watched", "downgrade::a_downgrade_lets_readers_in_and_no_writer", || {
@@ -34,8 +35,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
 struct CutReads;
 
 #[async_trait]
-impl Defect for CutReads {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for CutReads {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let mut outcome = session.commit(txn).await?;
         if let Outcome::Committed(committed) = &mut outcome {
             for read in &mut committed.reads {
@@ -53,14 +54,15 @@ impl Defect for CutReads {
 struct LosesRemovals;
 
 #[async_trait]
-impl Defect for LosesRemovals {
-    fn watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
+impl Hooks for LosesRemovals {
+    fn on_watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
         if matches!(target, WatchTarget::Entry(_)) {
             return session.watch(target);
         }
         let filtering = Filtering(|| {
             Box::new(|item| without_changes(item, |change| matches!(change, Change::Removed(_))))
         });
-        filtering.watch(session, target)
+        // `tidy` would take a method call for a wrapper that hides the other hooks.
+        Hooks::on_watch(&filtering, session, target)
     }
 }

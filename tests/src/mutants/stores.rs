@@ -7,7 +7,8 @@ use ha_core::spi::{Collection, Guard, Listing, Name, Order, Outcome, Page, Sessi
 use ha_core::{Effect, Error, ErrorKind};
 
 use super::watches::Filtering;
-use super::{Defect, Mutant, rebuild};
+use super::{Mutant, rebuild};
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
@@ -55,8 +56,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
 struct Unfenced(fn(Guard) -> Option<Guard>);
 
 #[async_trait]
-impl Defect for Unfenced {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for Unfenced {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         if !txn.writes_persistent() {
             return session.commit(txn).await;
         }
@@ -69,8 +70,8 @@ impl Defect for Unfenced {
 struct LastGuardOnly;
 
 #[async_trait]
-impl Defect for LastGuardOnly {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for LastGuardOnly {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let guards = txn.guards().last().cloned().into_iter().collect();
         session.commit(rebuild(&txn, guards, txn.operations().to_vec())).await
     }
@@ -81,8 +82,8 @@ impl Defect for LastGuardOnly {
 struct NeverUnknown;
 
 #[async_trait]
-impl Defect for NeverUnknown {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for NeverUnknown {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         let outcome = session.commit(txn).await;
         outcome.map_err(|error| match error.kind() {
             ErrorKind::SessionLost => error.with_effect(Effect::NotApplied),
@@ -96,8 +97,8 @@ impl Defect for NeverUnknown {
 struct Cutting;
 
 #[async_trait]
-impl Defect for Cutting {
-    async fn list(
+impl Hooks for Cutting {
+    async fn on_list(
         &self,
         session: &Arc<dyn Session>,
         collection: &Collection,

@@ -11,7 +11,8 @@ use ha_core::spi::{
     Revision, Session, Stamp, Take, Txn,
 };
 
-use super::{Defect, Mutant, now_at, rebuild_without_take};
+use super::{Mutant, now_at, rebuild_without_take};
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new(
@@ -119,8 +120,8 @@ impl Choosing {
 }
 
 #[async_trait]
-impl Defect for Choosing {
-    async fn commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+impl Hooks for Choosing {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         match txn.choice() {
             Some(take) => self.take(session, &txn, take).await,
             None => session.commit(txn).await,

@@ -10,7 +10,8 @@ use async_trait::async_trait;
 use futures_core::Stream;
 use ha_core::spi::{Change, Entry, Key, Session, WatchEvent, WatchStream, WatchTarget};
 
-use super::{Defect, Mutant};
+use super::Mutant;
+use crate::wrap::Hooks;
 
 pub(super) const MUTANTS: &[Mutant] = &[
     Mutant::new("a_change_is_lost", "watch::creations_updates_and_deletions_are_delivered", || {
@@ -97,8 +98,8 @@ pub(super) type Filter = Box<dyn FnMut(WatchEvent) -> Option<WatchEvent> + Send>
 pub(super) struct Filtering(pub(super) fn() -> Filter);
 
 #[async_trait]
-impl Defect for Filtering {
-    fn watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
+impl Hooks for Filtering {
+    fn on_watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
         WatchStream::new(Filtered { stream: session.watch(target), filter: (self.0)() })
     }
 }
@@ -181,8 +182,8 @@ struct StaleStart {
 const STALE_EVERY: usize = 32;
 
 #[async_trait]
-impl Defect for StaleStart {
-    fn watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
+impl Hooks for StaleStart {
+    fn on_watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
         let is_stale = self.opened.fetch_add(1, Ordering::Relaxed) % STALE_EVERY == STALE_EVERY - 1;
         let (stream, last) = (session.watch(target.clone()), Arc::clone(&self.last));
         let mut has_begun = false;
@@ -206,8 +207,8 @@ impl Defect for StaleStart {
 struct Endless;
 
 #[async_trait]
-impl Defect for Endless {
-    fn watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
+impl Hooks for Endless {
+    fn on_watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
         WatchStream::new(Unending(session.watch(target)))
     }
 }

@@ -3,13 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
-use ha_core::Error;
-use ha_core::spi::{Backend, Capabilities, Name, Session, SessionRequest};
+use ha_core::spi::{Backend, Name};
 
 use crate::case::Case;
 use crate::faults::Faults;
 use crate::harness::{Harness, Missing, Store};
+use crate::wrap;
 
 /// Wraps a harness so that its backends do not report `takes`.
 #[derive(Debug)]
@@ -50,11 +49,11 @@ struct StoreWithoutTakes(Arc<dyn Store>);
 
 impl Store for StoreWithoutTakes {
     fn connect(&self, node: &Name) -> Arc<dyn Backend> {
-        Arc::new(BackendWithoutTakes::new(self.0.connect(node)))
+        without_takes(self.0.connect(node))
     }
 
     fn connect_straight(&self, node: &Name) -> Arc<dyn Backend> {
-        Arc::new(BackendWithoutTakes::new(self.0.connect_straight(node)))
+        without_takes(self.0.connect_straight(node))
     }
 
     fn faults(&self) -> Option<Arc<dyn Faults>> {
@@ -62,27 +61,6 @@ impl Store for StoreWithoutTakes {
     }
 }
 
-#[derive(Debug)]
-struct BackendWithoutTakes {
-    backend: Arc<dyn Backend>,
-    capabilities: Capabilities,
-}
-
-impl BackendWithoutTakes {
-    fn new(backend: Arc<dyn Backend>) -> Self {
-        let mut capabilities = backend.capabilities().clone();
-        capabilities.takes = false;
-        Self { backend, capabilities }
-    }
-}
-
-#[async_trait]
-impl Backend for BackendWithoutTakes {
-    fn capabilities(&self) -> &Capabilities {
-        &self.capabilities
-    }
-
-    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        self.backend.open_session(request).await
-    }
+fn without_takes(backend: Arc<dyn Backend>) -> Arc<dyn Backend> {
+    wrap::with_capabilities(backend, |able| able.takes = false)
 }

@@ -11,10 +11,10 @@ use async_trait::async_trait;
 use futures_core::Stream;
 use ha_core::Error;
 use ha_core::spi::{
-    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Lineage, Listing,
-    MoveHooks, Outcome, Page, Renewal, Risk, Session, SessionId, SessionRequest, StoreCondition, Txn,
-    WatchEvent, WatchStream, WatchTarget,
+    Backend, Lineage, Outcome, Renewal, Session, SessionRequest, Txn, WatchEvent, WatchStream, WatchTarget,
 };
+
+use crate::wrap::{self, Hooks};
 
 /// The node that [renews blindly](Defect::RenewsBlindly). All other nodes renew correctly.
 pub const BLIND: &str = "blind";
@@ -35,7 +35,7 @@ pub enum Defect {
 /// Wraps `backend` so that it has `defect`.
 #[must_use]
 pub fn with(defect: Defect, backend: Arc<dyn Backend>) -> Arc<dyn Backend> {
-    Arc::new(Broken { backend, defect })
+    wrap::with_hooks(backend, Arc::new(Broken { defect }))
 }
 
 /// Runs a test that must fail, and returns its panic message.
@@ -66,52 +66,35 @@ pub fn fails_with(words: &str, what: impl FnOnce()) {
     }
 }
 
+/// The hooks of a session without a defect.
+#[derive(Debug)]
+struct Sound;
+
+impl Hooks for Sound {}
+
 #[derive(Debug)]
 struct Broken {
-    backend: Arc<dyn Backend>,
     defect: Defect,
 }
 
 #[async_trait]
-impl Backend for Broken {
-    fn capabilities(&self) -> &Capabilities {
-        self.backend.capabilities()
-    }
-
-    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
+impl Hooks for Broken {
+    fn for_session(&self, request: &SessionRequest) -> Option<Arc<dyn Hooks>> {
         let is_sound = self.defect == Defect::RenewsBlindly && request.node.as_str() != BLIND;
-        let session = self.backend.open_session(request).await?;
-        Ok(if is_sound { session } else { Arc::new(BrokenSession { session, defect: self.defect }) })
-    }
-}
-
-#[derive(Debug)]
-struct BrokenSession {
-    session: Arc<dyn Session>,
-    defect: Defect,
-}
-
-#[async_trait]
-impl Session for BrokenSession {
-    fn id(&self) -> &SessionId {
-        self.session.id()
+        if is_sound { Some(Arc::new(Sound)) } else { None }
     }
 
-    fn ttl(&self) -> Option<Duration> {
-        self.session.ttl()
-    }
-
-    async fn renew(&self) -> Result<Renewal, Error> {
+    async fn on_renew(&self, session: &Arc<dyn Session>) -> Result<Renewal, Error> {
         if self.defect == Defect::RenewsBlindly {
             return Ok(Renewal::new(Lineage::default()));
         }
-        self.session.renew().await
+        session.renew().await
     }
 
-    async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
-        let outcome = self.session.commit(txn.clone()).await;
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
+        let outcome = session.commit(txn.clone()).await;
         if self.defect == Defect::Repeats {
-            let session = Arc::clone(&self.session);
+            let session = Arc::clone(session);
             tokio::spawn(async move {
                 tokio::time::sleep(Duration::from_secs(1)).await;
                 drop(session.commit(txn).await);
@@ -120,56 +103,8 @@ impl Session for BrokenSession {
         outcome
     }
 
-    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
-        self.session.list(collection, page).await
-    }
-
-    async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
-        self.session.collections(page).await
-    }
-
-    async fn clock(&self) -> Result<ClockReading, Error> {
-        self.session.clock().await
-    }
-
-    fn watch(&self, target: WatchTarget) -> WatchStream {
-        WatchStream::new(BrokenWatch {
-            stream: self.session.watch(target),
-            defect: self.defect,
-            has_begun: false,
-        })
-    }
-
-    async fn end(&self, other: &SessionId) -> Result<(), Error> {
-        self.session.end(other).await
-    }
-
-    async fn close(&self) -> Result<(), Error> {
-        self.session.close().await
-    }
-
-    async fn close_last(&self) -> Result<(), Error> {
-        self.session.close_last().await
-    }
-
-    fn doubts(&self) -> u64 {
-        self.session.doubts()
-    }
-
-    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
-        self.session.condition().await
-    }
-
-    async fn risks(&self) -> Result<Vec<Risk>, Error> {
-        self.session.risks().await
-    }
-
-    async fn catch_up(&self) -> Result<(), Error> {
-        self.session.catch_up().await
-    }
-
-    fn move_hooks(&self) -> Option<Arc<dyn MoveHooks>> {
-        self.session.move_hooks()
+    fn on_watch(&self, session: &Arc<dyn Session>, target: WatchTarget) -> WatchStream {
+        WatchStream::new(BrokenWatch { stream: session.watch(target), defect: self.defect, has_begun: false })
     }
 }
 

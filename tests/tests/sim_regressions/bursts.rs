@@ -8,13 +8,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_conformance::sim::{Clock, NodeId, World};
+use ha_conformance::wrap::{self, Hooks};
 use ha_core::lock::MutexGuard;
 use ha_core::memory::MemoryBackend;
 use ha_core::runtime::{Instant, Runtime};
 use ha_core::spi::{
-    Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Outcome, Page, Renewal, Risk, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream,
-    WatchTarget,
+    ClockReading, Collection, CollectionNames, CollectionPage, Listing, Outcome, Page, Renewal, Session, Txn,
 };
 use ha_core::{Coordinator, Error, Event};
 
@@ -23,23 +22,15 @@ const TTL: Duration = Duration::from_secs(2);
 const LOCKS: usize = 5_000;
 const LONG: Duration = Duration::from_secs(60);
 
-/// The memory backend behind a queue of requests.
+/// Puts a backend behind a queue of requests.
 #[derive(Debug)]
 struct Busy {
-    memory: MemoryBackend,
-    capabilities: Capabilities,
-    /// When the latest request is answered.
-    last: Arc<Mutex<Instant>>,
-}
-
-#[derive(Debug)]
-struct BusySession {
-    inner: Arc<dyn Session>,
     runtime: Arc<dyn Runtime>,
-    last: Arc<Mutex<Instant>>,
+    /// When the latest request is answered.
+    last: Mutex<Instant>,
 }
 
-impl BusySession {
+impl Busy {
     async fn queue(&self) {
         let turn = {
             let mut last = self.last.lock().unwrap();
@@ -51,87 +42,39 @@ impl BusySession {
 }
 
 #[async_trait]
-impl Backend for Busy {
-    fn capabilities(&self) -> &Capabilities {
-        &self.capabilities
-    }
-
-    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        let (runtime, last) = (Arc::clone(&request.runtime), Arc::clone(&self.last));
-        let inner = self.memory.open_session(request).await?;
-        Ok(Arc::new(BusySession { inner, runtime, last }))
-    }
-}
-
-#[async_trait]
-impl Session for BusySession {
-    fn id(&self) -> &SessionId {
-        self.inner.id()
-    }
-
-    fn ttl(&self) -> Option<Duration> {
-        self.inner.ttl()
-    }
-
-    async fn renew(&self) -> Result<Renewal, Error> {
+impl Hooks for Busy {
+    async fn on_renew(&self, session: &Arc<dyn Session>) -> Result<Renewal, Error> {
         self.queue().await;
-        self.inner.renew().await
+        session.renew().await
     }
 
-    async fn commit(&self, txn: Txn) -> Result<Outcome, Error> {
+    async fn on_commit(&self, session: &Arc<dyn Session>, txn: Txn) -> Result<Outcome, Error> {
         self.queue().await;
-        self.inner.commit(txn).await
+        session.commit(txn).await
     }
 
-    async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
+    async fn on_list(
+        &self,
+        session: &Arc<dyn Session>,
+        collection: &Collection,
+        page: Page,
+    ) -> Result<Listing, Error> {
         self.queue().await;
-        self.inner.list(collection, page).await
+        session.list(collection, page).await
     }
 
-    fn watch(&self, target: WatchTarget) -> WatchStream {
-        self.inner.watch(target)
-    }
-
-    async fn end(&self, other: &SessionId) -> Result<(), Error> {
-        self.inner.end(other).await
-    }
-
-    async fn close(&self) -> Result<(), Error> {
-        self.inner.close().await
-    }
-
-    async fn close_last(&self) -> Result<(), Error> {
-        self.inner.close_last().await
-    }
-
-    fn doubts(&self) -> u64 {
-        self.inner.doubts()
-    }
-
-    async fn collections(&self, page: CollectionPage) -> Result<CollectionNames, Error> {
+    async fn on_collections(
+        &self,
+        session: &Arc<dyn Session>,
+        page: CollectionPage,
+    ) -> Result<CollectionNames, Error> {
         self.queue().await;
-        self.inner.collections(page).await
+        session.collections(page).await
     }
 
-    async fn clock(&self) -> Result<ClockReading, Error> {
+    async fn on_clock(&self, session: &Arc<dyn Session>) -> Result<ClockReading, Error> {
         self.queue().await;
-        self.inner.clock().await
-    }
-
-    async fn condition(&self) -> Result<Option<StoreCondition>, Error> {
-        self.inner.condition().await
-    }
-
-    async fn risks(&self) -> Result<Vec<Risk>, Error> {
-        self.inner.risks().await
-    }
-
-    async fn catch_up(&self) -> Result<(), Error> {
-        self.inner.catch_up().await
-    }
-
-    fn move_hooks(&self) -> Option<Arc<dyn MoveHooks>> {
-        self.inner.move_hooks()
+        session.clock().await
     }
 }
 
@@ -159,10 +102,9 @@ impl Burst {
         let (held, losses) = (Arc::clone(&self.held), Arc::clone(&self.losses));
         async move {
             let runtime = world.runtime(process);
-            let mut capabilities = memory.capabilities().clone();
-            capabilities.commits_inline = false;
-            let last = Arc::new(Mutex::new(runtime.now()));
-            let backend = Arc::new(Busy { memory, capabilities, last });
+            let busy = Busy { runtime: world.runtime(process), last: Mutex::new(runtime.now()) };
+            let backend = wrap::with_capabilities(Arc::new(memory), |able| able.commits_inline = false);
+            let backend = wrap::with_hooks(backend, Arc::new(busy));
             let builder = Coordinator::builder(backend).node("busy").ttl(TTL).runtime(runtime);
             let node = builder.connect().await.unwrap();
             for number in 0..LOCKS {

@@ -1,17 +1,14 @@
 //! Many items with due times of their own, each of which has a list.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
-use ha_core::Error;
 use ha_core::inspect::Cause;
-use ha_core::spi::{Backend, Capabilities, Session, SessionRequest};
 use ha_core::work_set::{Added, Item, Status};
 
 use super::{NAME, counts, ids, take, work};
 use crate::cases::common::counted_node;
 use crate::fixtures::{Context, HOUR};
+use crate::wrap;
 
 crate::case::cases! {
     "work_set_scale";
@@ -57,26 +54,9 @@ async fn a_busy_worker_finds_each_item_among_many_that_are_delayed(cx: Context) 
     assert_eq!(counts(&edited).await, [218, 0, 12, 0]);
 }
 
-/// A backend that declares other capabilities.
-#[derive(Debug)]
-struct Modest(Arc<dyn Backend>, Capabilities);
-
-#[async_trait]
-impl Backend for Modest {
-    fn capabilities(&self) -> &Capabilities {
-        &self.1
-    }
-
-    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        self.0.open_session(request).await
-    }
-}
-
 async fn more_lists_than_the_store_advises_are_a_problem(cx: Context) {
-    let backend = cx.connect_as("node");
-    let mut capabilities = backend.capabilities().clone();
-    capabilities.entries_advised = Some(40);
-    let node = cx.builder_on(Arc::new(Modest(backend, capabilities)), "node").connect().await.unwrap();
+    let backend = wrap::with_capabilities(cx.connect_as("node"), |able| able.entries_advised = Some(40));
+    let node = cx.builder_on(backend, "node").connect().await.unwrap();
     let problems = async || {
         let found = node.inspect().backlog_with_problems(NAME).await.unwrap().problems;
         Vec::from_iter(found.into_iter().map(|problem| (problem.cause, problem.message)))

@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use ha_core::Error;
-use ha_core::spi::{Backend, Capabilities, Name, Session, SessionRequest};
+use ha_core::spi::{Backend, Name, Session, SessionRequest};
 
 use super::{Deployment, RequestFaults, Route};
 use crate::faults::{Fault, FaultInjector, FaultKind, Faults};
 use crate::harness::Store;
 use crate::servers::{Direction, Proxy, administrator};
+use crate::wrap::{self, Hooks};
 
 /// The timeout of a request that the fault injector blocks.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -51,10 +52,8 @@ impl CaseStore {
     }
 
     fn backend(&self, url: &str) -> Arc<dyn Backend> {
-        Arc::new(NamespaceRecorder {
-            backend: self.servers.connect(url),
-            namespaces: Arc::clone(&self.namespaces),
-        })
+        let recorder = NamespaceRecorder(Arc::clone(&self.namespaces));
+        wrap::with_hooks(self.servers.connect(url), Arc::new(recorder))
     }
 
     fn namespaces(&self) -> Vec<Name> {
@@ -118,22 +117,19 @@ impl Faults for CaseStore {
     }
 }
 
-/// A backend that records the namespaces of its sessions.
+/// Records the namespaces of the sessions of a backend.
 #[derive(Debug)]
-struct NamespaceRecorder {
-    backend: Arc<dyn Backend>,
-    namespaces: Arc<Mutex<BTreeSet<Name>>>,
-}
+struct NamespaceRecorder(Arc<Mutex<BTreeSet<Name>>>);
 
 #[async_trait]
-impl Backend for NamespaceRecorder {
-    fn capabilities(&self) -> &Capabilities {
-        self.backend.capabilities()
-    }
-
-    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
-        lock(&self.namespaces).insert(request.namespace.clone());
-        self.backend.open_session(request).await
+impl Hooks for NamespaceRecorder {
+    async fn on_open_session(
+        &self,
+        backend: &dyn Backend,
+        request: SessionRequest,
+    ) -> Result<Arc<dyn Session>, Error> {
+        lock(&self.0).insert(request.namespace.clone());
+        backend.open_session(request).await
     }
 }
 
