@@ -133,12 +133,14 @@ fn platform_beside(workspace: &Workspace, old: &Path, store: &str) -> Result<(),
             Command::new(workspace.target().join("debug/platform")).arg("--beside").arg(old),
         );
     }
-    suite::soak(
-        workspace,
-        &format!("{store}_platform"),
-        &[("HA_TEST_BESIDE", &old.display().to_string())],
-        &[],
-    )
+    let old = old.display().to_string();
+    let mut variables = vec![("HA_TEST_BESIDE", old.as_str())];
+    if store == "zk" {
+        // An older ensemble needs an option that the last release refuses.
+        setup::newest(workspace)?;
+        variables.push(suite::NEWEST);
+    }
+    suite::soak(workspace, &format!("{store}_platform"), &variables, &[])
 }
 
 #[cfg(test)]

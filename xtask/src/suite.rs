@@ -18,7 +18,7 @@ use crate::{command, executables, second_try, setup};
 const ALL: (&str, &str) = ("HA_TEST_ALL", "1");
 /// With this one, it runs a share of them.
 const SAMPLE: &str = "HA_TEST_SAMPLE";
-const NEWEST: (&str, &str) = ("HA_TEST_SERVERS", "newest");
+pub(crate) const NEWEST: (&str, &str) = ("HA_TEST_SERVERS", "newest");
 
 /// One test program of a stage.
 #[derive(Clone, Copy, Debug)]
