@@ -292,6 +292,8 @@ defects! {
     LosersHurry,
     /// Nodes take turns as on a fast store, and check any number of leases at once.
     LoadIgnored,
+    /// New sessions all join at once, however slow that makes the store.
+    NewcomersInLockstep,
     /// The entries of sessions may fill the room that is reserved for new processes.
     NoRoomForNewcomers,
     /// A short program does not wait for dead sessions to expire.
@@ -498,6 +500,53 @@ defects! {
     PartialPublicationShown,
     /// A watcher keeps showing a publication that has lost a page.
     EntriesVanishByPage,
+
+    // One overlap for each recipe: the grant stays valid beside those of its successors.
+    /// The grant of a lock stays valid.
+    LocksOverlap,
+    /// The grant of a term stays valid.
+    TermsOverlap,
+    /// The grant of a job's run stays valid.
+    RunsOverlap,
+    /// The grant of a slot stays valid.
+    SlotsOverlap,
+    /// The grant of a partition stays valid.
+    PartitionsOverlap,
+    /// The grant of a claim stays valid.
+    ClaimsOverlap,
+}
+
+/// Whether the planted defect keeps each grant of this kind valid.
+pub(crate) fn overlaps(kind: &str) -> bool {
+    planted(match kind {
+        "mutex" | "read lock" | "write lock" | "semaphore" => Bug::LocksOverlap,
+        "election" => Bug::TermsOverlap,
+        "job" => Bug::RunsOverlap,
+        "slot" => Bug::SlotsOverlap,
+        "partition" => Bug::PartitionsOverlap,
+        "claim" => Bug::ClaimsOverlap,
+        _ => return false,
+    })
+}
+
+/// What a grant covers of the thing with its name. The simulator judges grants by it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Part {
+    /// All of it.
+    #[default]
+    Whole,
+    /// The slot, the partition or the item with this name.
+    Named(String),
+    /// A read lock.
+    Read,
+    /// Permits of a semaphore.
+    Permits {
+        /// How many the grant has.
+        weight: u32,
+        /// The number that its caller has passed for the semaphore.
+        of: u32,
+    },
 }
 
 #[cfg(feature = "defects")]
@@ -513,23 +562,38 @@ impl Bug {
 }
 
 #[cfg(not(feature = "defects"))]
-pub(crate) use absent::{is_simulated, planted, record_broken};
+pub(crate) use absent::{is_simulated, planted, record_broken, show_grant};
 #[cfg(feature = "defects")]
-pub use present::{begin_run, end_run, plant};
+pub use present::{Judge, begin_run, end_run, plant, set_judge};
 #[cfg(feature = "defects")]
-pub(crate) use present::{is_simulated, planted, record_broken};
+pub(crate) use present::{is_simulated, planted, record_broken, show_grant};
 
 /// A simulated run has a thread to itself, so its state is local to the thread.
 #[cfg(feature = "defects")]
 mod present {
-    use std::cell::Cell;
+    use std::any::Any;
+    use std::cell::{Cell, RefCell};
 
     use crate::defects::Bug;
+
+    /// Is called with the kind of each grant, and the `Grant`, before any caller has it. This layer
+    /// cannot name that type.
+    pub type Judge = Box<dyn Fn(&'static str, &dyn Any)>;
 
     thread_local! {
         static PLANTED: Cell<Option<Bug>> = const { Cell::new(None) };
         static IS_SIMULATED: Cell<bool> = const { Cell::new(false) };
         static FIRST_BROKEN: Cell<Option<&'static str>> = const { Cell::new(None) };
+        static JUDGE: RefCell<Option<Judge>> = const { RefCell::new(None) };
+    }
+
+    /// Shows each grant that this thread makes to `judge`.
+    pub fn set_judge(judge: Option<Judge>) {
+        JUDGE.set(judge);
+    }
+
+    pub(crate) fn show_grant(kind: &'static str, grant: &dyn Any) {
+        JUDGE.with_borrow(|judge| judge.iter().for_each(|judge| judge(kind, grant)));
     }
 
     /// Plants a defect in all code that this thread runs, or removes it.
@@ -567,6 +631,8 @@ mod present {
 
 #[cfg(not(feature = "defects"))]
 mod absent {
+    pub(crate) const fn show_grant(_: &'static str, _: &dyn std::any::Any) {}
+
     pub(crate) const fn planted(_: crate::defects::Bug) -> bool {
         false
     }

@@ -7,28 +7,24 @@ use crate::stage::{Tier, Verdict};
 use crate::workspace::Workspace;
 use crate::{command, executables, sample};
 
-const RECIPES: [&str; 21] = [
+/// The presets whose seeds are quick, and those that take three times as long.
+const QUICK: [&str; 12] = [
+    "lock",
     "mutex",
-    "election",
     "shared",
+    "election",
+    "slots",
     "group",
     "partitions",
     "work",
-    "workers",
     "store",
-    "steering",
-    "service",
-    "keys",
     "crashes",
-    "cas",
-    "fleet",
-    "trackers",
-    "names",
+    "steering",
     "move",
-    "load",
-    "sick",
-    "pair",
-    "registry",
+];
+const SLOW: [&str; 12] = [
+    "names", "work-set", "workers", "keys", "trackers", "registry", "service", "cas", "fleet", "load",
+    "sick", "pair",
 ];
 
 pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failure> {
@@ -46,22 +42,25 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         executables::build(workspace, &[workspace.program("sim")?])?;
     }
     let from = workspace.sample().first_seed().to_string();
-    for recipe in RECIPES {
-        // A seed of these workloads takes three times as long as one of `work`.
-        let is_slow = [
-            "workers", "service", "keys", "cas", "fleet", "trackers", "names", "load", "sick", "pair",
-            "registry",
-        ]
-        .contains(&recipe);
-        let fresh = if is_slow { if_slow } else { fresh };
-        let seeds = ["--recipe", recipe, "--from", &from, "--count", fresh];
-        command::run(&mut simulation(workspace, tier, &seeds))?;
+    for (recipes, count) in [(QUICK, fresh), (SLOW, if_slow)] {
+        for recipe in recipes {
+            command::run(&mut simulation(
+                workspace,
+                tier,
+                &["--recipe", recipe, "--from", &from, "--count", count],
+            ))?;
+        }
     }
+    let combined = if tier == Tier::Ci { "1" } else { "60" };
+    command::run(&mut simulation(workspace, tier, &["--with", "all", "--from", &from, "--count", combined]))?;
     let mut defects = simulation(workspace, tier, &["defects"]);
     if tier == Tier::Ci {
         defects.args(["--sample", &workspace.sample().share_of("defects")]);
     }
     command::run(&mut defects)?;
+    if tier != Tier::Ci {
+        command::run(&mut simulation(workspace, tier, &["overlaps"]))?;
+    }
     let digest = || digests(&mut simulation(workspace, tier, &["--count", alike, "--digest"]));
     let (first, second) = (digest()?, digest()?);
     if first.is_empty() || first != second {

@@ -7,6 +7,7 @@
 //!   All sessions count the same contenders, so a long-time loser is at no disadvantage.
 //! * Sessions that wait to join see each other's leases, so they can take turns. They go first, because
 //!   `connect` has a timeout.
+//! * A new session that finds the store overloaded by such a crowd waits before it joins them.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
@@ -36,6 +37,15 @@ const CALM: Duration = Duration::from_secs(1);
 /// Short programs run in a loop, if so many sessions have begun and ended within [`TURNOVER_TIME`].
 const TURNOVER: usize = 3;
 const TURNOVER_TIME: Duration = Duration::from_secs(60);
+
+/// A read that takes longer has probably waited behind those of dozens of others.
+pub(super) const SLOW_READ: Duration = Duration::from_millis(500);
+
+/// The least time for which a new session stands back, if so many are `joining` already and a read
+/// has taken `latency`. Each of those that were ahead of that read needs about ten requests.
+pub(super) fn time_to_stand_back(joining: usize, latency: Duration) -> Option<Duration> {
+    (joining >= CROWD && latency > SLOW_READ).then(|| (latency * 10).min(WINDOW_MAX))
+}
 
 /// Who waits for a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -184,6 +194,14 @@ mod tests {
         contention.set_joining((1..=joining).map(id).collect());
         (0..losses).for_each(|_| contention.raced(false, Instant::from_start(Duration::ZERO), now, 999));
         contention.wait(&id(session), Urgency::Ordinary, now)
+    }
+
+    #[test]
+    fn a_new_session_stands_back_only_from_a_crowd_on_a_slow_store() {
+        let slow = SLOW_READ * 2;
+        assert_eq!(time_to_stand_back(CROWD, slow), Some(slow * 10));
+        assert_eq!(time_to_stand_back(CROWD - 1, slow), None);
+        assert_eq!(time_to_stand_back(100, SLOW_READ), None);
     }
 
     #[test]

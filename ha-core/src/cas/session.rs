@@ -17,10 +17,11 @@ use super::lease::Lease;
 use super::replica::Replica;
 use super::state::{Row, State};
 use super::writer::Queue;
-use super::{CasBackend, Object, ObjectId, watch};
+use super::{CasBackend, Object, ObjectId, contention, watch};
 use crate::backend::{CheckedSession, EndReason, Retry, SessionContext, SessionProtocol};
+use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
-use crate::runtime::{Backoff, within};
+use crate::runtime::{Backoff, Instant, within};
 use crate::spi::{
     Capabilities, Collection, CollectionNames, CollectionPage, Listing, MoveHooks, OpenSession, Outcome,
     Page, Renewal, Session, SessionId, SessionRequest, StoreCondition, StoreSnapshot, Txn, WatchStream,
@@ -52,7 +53,12 @@ pub(super) async fn open(backend: &CasBackend, request: &SessionRequest) -> Resu
     let objects = backend.store.connect(request).await?;
     let client = Client::new(objects, Arc::clone(runtime), settings.timeout);
     let history = backend.histories.of(&request.namespace);
-    let mut first = retried(&context, request, || history.open(&client, &settings, ttl)).await?;
+    let read = || retried(&context, request, || history.open(&client, &settings, ttl));
+    let began = runtime.now();
+    let mut first = read().await?;
+    if ttl.is_some() && let_crowd_pass(&client, request, &first.0.state, began).await {
+        first = read().await?;
+    }
     settings.credit_idle_time(&mut first.0.state, wall_ms(&**runtime));
 
     let replica = Arc::new(Replica::new(context, client, settings, history, first));
@@ -83,6 +89,31 @@ pub(super) async fn open(backend: &CasBackend, request: &SessionRequest) -> Resu
     session.replica.client.outlast_denials(ttl.unwrap_or(session.replica.settings.timeout));
     session.is_open.store(true, Ordering::Release);
     Ok(Arc::new(checked))
+}
+
+/// Waits if many processes connect to an overloaded store, and returns whether it has. `state` was
+/// asked for at `began`.
+///
+/// Processes that take each step together all time out together, and are then restarted together.
+/// Those that came first have found the store quick, so they get through while the others wait.
+async fn let_crowd_pass(client: &Client, request: &SessionRequest, state: &State, began: Instant) -> bool {
+    let asked = client.runtime.now();
+    if asked.saturating_since(began) <= contention::SLOW_READ || planted(Bug::NewcomersInLockstep) {
+        return false;
+    }
+    let Ok(leases) = client.leases().await else { return false };
+    let is_joining = |id: &ObjectId| matches!(id, ObjectId::Lease(id) if !state.sessions.contains_key(id));
+    let joining = leases.iter().filter(|lease| is_joining(&lease.id)).count();
+    let latency = client.runtime.now().saturating_since(asked);
+    let Some(pause) = contention::time_to_stand_back(joining, latency) else { return false };
+    request.attempt_failed(crowded());
+    client.sleep(pause + client.jitter(pause)).await;
+    true
+}
+
+fn crowded() -> Error {
+    Error::new(ErrorKind::Unavailable, OPEN)
+        .because("many processes are connecting at once; start again, or set a longer connect timeout")
 }
 
 /// Repeats a step of the opening while the store is unavailable.
@@ -137,9 +168,7 @@ impl CasSession {
             let round_trip = context.now().saturating_since(sent);
             self.expiry.line_up(&self.replica, settings.timeout.min(round_trip * 8)).await;
             if self.replica.contention().is_crowded() {
-                request.attempt_failed(Error::new(ErrorKind::Unavailable, OPEN).because(
-                    "many processes are connecting at once; start again, or set a longer connect timeout",
-                ));
+                request.attempt_failed(crowded());
             }
             retried(context, request, || self.replica.edit(OPEN, add)).await?;
             let is_member = self.replica.latest().state.sessions.contains_key(context.id());

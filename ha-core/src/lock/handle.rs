@@ -18,7 +18,7 @@ use tracing::Instrument;
 use super::record::{self, Kind, Share};
 use super::state::{DOWNGRADE, Delivery, Request, State};
 use super::waiters::Patience;
-use crate::defects::{Bug, planted};
+use crate::defects::{Bug, Part, planted};
 use crate::engine::{Driver, Engine, Grants};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
@@ -215,6 +215,13 @@ impl Held {
         } else {
             Grant::new(noun, name, stamp, Arc::clone(life))
         };
+        let grant = grant.covering(|| match share {
+            Share::Read => Part::Read,
+            Share::Permits(weight) => {
+                Part::Permits { weight, of: engine.callers.kind.permits().unwrap_or(0) }
+            }
+            Share::Whole | Share::Nothing => Part::Whole,
+        });
         engine.callers.grants.insert(engine.shared(), entry, &grant);
         Self { engine: Arc::clone(engine), entry, share, grant, is_returned: false }
     }

@@ -14,6 +14,7 @@ use super::ownership::{OwnedPartition, Partition};
 use super::planner::{Planner, Problem};
 use super::planning::PlannerThread;
 use super::record::{Keys, Scheme};
+use crate::defects::Part;
 use crate::election::Election;
 use crate::engine::{Callers, Driver, Engine, Latest};
 use crate::error::ErrorKind;
@@ -194,6 +195,7 @@ fn offer(engine: &Arc<Engine<FencedOwner>>, life: Option<&Arc<Lifetime>>, start:
     let grant = Grant::numbered("partition", name.clone(), token, fence, Arc::clone(life));
     let grant = if drains_at_shutdown { grant.lasting().let_finish() } else { grant };
     let handle = Partition::new(partition, own_name);
+    let grant = grant.covering(|| Part::Named(handle.name().to_owned()));
     log::debug!(partitions = %Visible(name), partition, token = %grant.token(), "assigned");
     engine.shared().granted("partition", &grant);
     lock(&callers.held).insert(partition, Held { token, partition: handle.clone(), grant: grant.clone() });

@@ -11,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 use super::lifetime::{Lifetime, LossReason, Standing, Unfinished};
 use super::predecessor::Predecessor;
 use super::shared::Shared;
+use crate::defects::{self, Part};
 use crate::error::{Error, ErrorKind};
 use crate::fence::{Condition, Fence};
 use crate::names::{Collection, Name};
@@ -73,6 +74,8 @@ struct Inner {
     since: Instant,
     /// Set before the grant of an election is handed out.
     predecessor: OnceLock<Box<Predecessor>>,
+    #[cfg(feature = "defects")]
+    part: OnceLock<Part>,
     end: Mutex<End>,
 }
 
@@ -195,6 +198,8 @@ impl Grant {
             life,
             since,
             predecessor: OnceLock::new(),
+            #[cfg(feature = "defects")]
+            part: OnceLock::new(),
             end,
         }))
     }
@@ -238,7 +243,7 @@ impl Grant {
     /// Whether the grant is valid right now, according to the local clock.
     #[must_use]
     pub fn is_valid(&self) -> bool {
-        self.reason().is_none() && self.0.life.is_valid()
+        defects::overlaps(self.0.kind) || (self.reason().is_none() && self.0.life.is_valid())
     }
 
     /// How much longer it is valid without a further renewal; zero once lost.
@@ -382,6 +387,24 @@ impl Grant {
         self.0.kind
     }
 
+    /// Tells the simulator what the grant covers. Without this call, that is the whole.
+    #[cfg_attr(not(feature = "defects"), expect(unused_variables, reason = "only the simulator asks"))]
+    pub(crate) fn covering(self, part: impl FnOnce() -> Part) -> Self {
+        #[cfg(feature = "defects")]
+        if defects::is_simulated() {
+            self.0.part.get_or_init(part);
+        }
+        self
+    }
+
+    /// What the grant covers, in a simulated run.
+    #[cfg(feature = "defects")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn part_for_test(&self) -> Part {
+        self.0.part.get().cloned().unwrap_or_default()
+    }
+
     /// Ends the grant locally, before anything is sent. The first reason stays, also that of the
     /// whole session.
     pub(crate) fn end(&self, reason: LossReason) {
@@ -456,6 +479,8 @@ impl Grant {
             life,
             since: *since,
             predecessor: predecessor.clone(),
+            #[cfg(feature = "defects")]
+            part: self.0.part.clone(),
             end: Mutex::default(),
         }))
     }

@@ -25,7 +25,7 @@ use super::outages::Outages;
 use super::overrun::OverrunPolicy;
 use super::running::Running;
 use super::stalls::{Stall, Stalls};
-use crate::defects::{Bug, planted};
+use crate::defects::{Bug, planted, show_grant};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::names::Name;
@@ -740,6 +740,7 @@ impl Shared {
     }
 
     pub(crate) fn granted(&self, kind: &'static str, grant: &Grant) {
+        show_grant(kind, grant);
         if kind == "election" {
             lock(&self.leading).insert(grant.token(), grant.clone());
         }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::Slot;
 use super::state::{Delivery, Request, State};
+use crate::defects::Part;
 use crate::engine::{Callers, Driver, Engine, Grants};
 use crate::session::commands::Successor;
 use crate::session::{Grant, Lifetime, LossReason};
@@ -28,7 +29,8 @@ impl Driver for State {
                 let Some(life) = life.filter(|life| life.is_valid()) else {
                     return engine.request(Request::Undelivered { want, number });
                 };
-                let grant = Grant::new("slot", engine.name().clone(), stamp, Arc::clone(life));
+                let grant = Grant::new("slot", engine.name().clone(), stamp, Arc::clone(life))
+                    .covering(|| Part::Named(ordinal.to_string()));
                 callers.grants.insert(shared, number, &grant);
                 let slot = Slot { engine: Arc::clone(engine), ordinal, number, grant, is_released: false };
                 callers.takes.answer(want.caller, Ok(Some(slot)));

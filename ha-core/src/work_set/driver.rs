@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::claim::{Claimed, Settled, Ticket};
 use super::item::Status;
 use super::state::{Delivery, Existing, NewClaim, Request, State, Want};
-use crate::defects::{Bug, planted};
+use crate::defects::{Bug, Part, planted};
 use crate::engine::{Callers, Driver, Engine, Grants};
 use crate::error::Error;
 use crate::rate::clock::read_clock;
@@ -94,8 +94,9 @@ fn make_tickets(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, 
         // The fence needs both guards. The list outlives a claim while it has others, and the item
         // stays unchanged if a rollback loses the claim.
         let fence = (Guard::Unchanged(new.item), Some(Guard::Held(new.list)));
-        let grant =
-            Grant::numbered(GRANT_KIND, engine.name().clone(), token, fence, Arc::clone(life)).let_finish();
+        let grant = Grant::numbered(GRANT_KIND, engine.name().clone(), token, fence, Arc::clone(life))
+            .covering(|| Part::Named(new.id.to_string()))
+            .let_finish();
         if let Some(span) = want.policy.deadline {
             grant.end_by(life.now() + span + WATCHDOG_DELAY);
         }

@@ -7,16 +7,18 @@ use std::time::Duration;
 
 use ha_conformance::Sample;
 use ha_conformance::sim::batch::{self, Batch};
-use ha_conformance::sim::{Counters, Defect, Settings, Subject, run};
+use ha_conformance::sim::{Counters, Defect, Rule, Settings, Subject, run};
 
 const HELP: &str = "\
 Runs the recipes in a simulated world, where a seed decides everything.
 
   defects              plant each defect in turn, and show a seed that catches it (default: within
                        2,000 seeds)
-  --recipe NAME        run one recipe: mutex, election, shared, group, partitions, work, workers,
-                       store, steering, service, keys, crashes, cas, fleet, trackers, names, move,
-                       load, sick, pair or registry (default: all)
+  overlaps             plant an overlap in each recipe that a preset uses, and show a seed that
+                       catches it
+  rules                list all rules
+  --recipe NAME        run one recipe or preset (default: all); a wrong name lists them
+  --with CONDITION     run the recipes under a condition, such as cas; `all` takes each in turn
   --seed N             run one seed, and print its verdict
   --history            with --seed: print the history, one JSON object a line
   --from N --count N   run a batch of seeds (default: 0 and 1,000)
@@ -35,6 +37,18 @@ kind of fault never happened.";
 /// to five seconds.
 const SHORTEST: Duration = Duration::from_secs(30);
 
+/// In so many seeds, each preset uses all its recipes.
+const ALL_SCENES: u64 = 60;
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Command {
+    #[default]
+    Seeds,
+    Defects,
+    Overlaps,
+    Rules,
+}
+
 #[derive(Default)]
 struct Arguments {
     batch: Batch,
@@ -43,7 +57,8 @@ struct Arguments {
     settings: Settings,
     history: bool,
     digest: bool,
-    defects: bool,
+    command: Command,
+    conditions: Vec<Subject>,
     sample: Option<Sample>,
     commit: Option<String>,
 }
@@ -79,31 +94,70 @@ fn parse() -> Result<Option<Arguments>, String> {
             "--sample" => parsed.sample = Some(value()?.parse()?),
             "--history" => parsed.history = true,
             "--digest" => parsed.digest = true,
-            "defects" => parsed.defects = true,
+            "defects" => parsed.command = Command::Defects,
+            "overlaps" => parsed.command = Command::Overlaps,
+            "rules" => parsed.command = Command::Rules,
             "--defect" => {
                 let name = value()?;
                 parsed.settings.defect = Some(
                     Defect::named(&name).ok_or(format!("no defect {name:?}; `sim defects` lists them"))?,
                 );
             }
-            "--recipe" => {
-                let name = value()?;
-                let known = Subject::ALL.iter().find(|subject| subject.name() == name);
-                parsed.batch.subjects = vec![*known.ok_or(format!("no recipe {name:?}; see --help"))?];
-            }
+            "--recipe" => parsed.batch.subjects = vec![named(&value()?, Subject::ALL)?],
+            "--with" => match value()?.as_str() {
+                "all" => parsed.conditions = Subject::CONDITIONS.to_vec(),
+                name => parsed.conditions = vec![named(name, Subject::CONDITIONS)?],
+            },
             other => return Err(format!("unknown argument {other:?}; see --help")),
         }
     }
-    if parsed.defects && parsed.settings.span != Settings::default().span {
+    complete(parsed).map(Some)
+}
+
+/// Refuses the options that do not go together, and fills in the defaults that depend on others.
+fn complete(mut parsed: Arguments) -> Result<Arguments, String> {
+    let plants = parsed.command == Command::Defects;
+    if plants && parsed.settings.span != Settings::default().span {
         return Err(
             "defects with --span: the known seeds catch their defects only with the default span".to_owned()
         );
     }
-    if parsed.sample.is_some() && (!parsed.defects || parsed.settings.defect.is_some()) {
+    if parsed.sample.is_some() && (!plants || parsed.settings.defect.is_some()) {
         return Err("--sample chooses among all defects; use it with `defects`, and without --defect".into());
     }
-    parsed.batch.count = parsed.count.unwrap_or(if parsed.defects { 2_000 } else { parsed.batch.count });
-    Ok(Some(parsed))
+    if !parsed.conditions.is_empty() {
+        match parsed.batch.subjects[..] {
+            _ if plants => return Err("defects with --with: use --defect NAME instead".into()),
+            [one] if !one.can_be_guest() => return Err(format!("--with needs a recipe, not {}", one.name())),
+            [_] => {}
+            _ => parsed.batch.subjects = Subject::RECIPES.to_vec(),
+        }
+    }
+    parsed.batch.count = parsed.count.unwrap_or(if plants { 2_000 } else { parsed.batch.count });
+    Ok(parsed)
+}
+
+fn named(name: &str, among: &[Subject]) -> Result<Subject, String> {
+    let names = Vec::from_iter(among.iter().map(|subject| subject.name())).join(", ");
+    among.iter().copied().find(|subject| subject.name() == name).ok_or(format!("{name:?} is none of {names}"))
+}
+
+impl Arguments {
+    /// Each workload under each condition, with the options that choose both.
+    fn runs(&self) -> Vec<(Subject, Settings, String)> {
+        let mut conditions = Vec::from_iter(self.conditions.iter().copied().map(Some));
+        if conditions.is_empty() {
+            conditions.push(None);
+        }
+        let mut runs = Vec::new();
+        for condition in conditions {
+            let mut settings = self.settings;
+            settings.condition = condition;
+            let with = condition.map(|it| format!(" --with {}", it.name())).unwrap_or_default();
+            runs.extend(self.batch.subjects.iter().map(|it| (*it, settings, format!("{}{with}", it.name()))));
+        }
+        runs
+    }
 }
 
 fn main() -> ExitCode {
@@ -118,12 +172,15 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    let fine = if arguments.defects {
-        defects(&arguments)
-    } else if let Some(seed) = arguments.seed {
-        one(&arguments, seed)
-    } else {
-        many(&arguments)
+    let fine = match (arguments.command, arguments.seed) {
+        (Command::Seeds, Some(seed)) => one(&arguments, seed),
+        (Command::Seeds, None) => many(&arguments),
+        (Command::Defects, _) => defects(&arguments),
+        (Command::Overlaps, _) => overlaps(&arguments.batch),
+        (Command::Rules, _) => {
+            Rule::all().for_each(|rule| println!("{rule} ({:?}): {}", rule.scope, rule.sentence.trim()));
+            true
+        }
     };
     if fine { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
@@ -131,13 +188,13 @@ fn main() -> ExitCode {
 /// Replays one seed.
 fn one(arguments: &Arguments, seed: u64) -> bool {
     let mut fine = true;
-    for subject in &arguments.batch.subjects {
-        let report = run(*subject, seed, arguments.settings);
+    for (subject, settings, name) in arguments.runs() {
+        let report = run(subject, seed, settings);
         if arguments.history {
             // Ignore errors, because a reader such as `head` may close the pipe.
             report.history.write_json_lines(std::io::stdout().lock()).unwrap_or_default();
         }
-        println!("{} {report}", subject.name());
+        println!("{name} {report}");
         fine &= report.violations.is_empty();
     }
     fine
@@ -148,9 +205,9 @@ fn many(arguments: &Arguments) -> bool {
     let span = arguments.settings.span;
     let span =
         if span == Settings::default().span { String::new() } else { format!(" --span {}", span.as_secs()) };
-    for subject in &arguments.batch.subjects {
-        let outcome = batch::run_all(&arguments.batch, *subject, arguments.settings);
-        let (from, name) = (arguments.batch.from, subject.name());
+    for (subject, settings, name) in arguments.runs() {
+        let outcome = batch::run_all(&arguments.batch, subject, settings);
+        let from = arguments.batch.from;
         println!("{name}: {} seeds from {from}, {} failed", outcome.seeds, outcome.failed.len());
         for report in outcome.failed.iter().take(10) {
             print!("{report}");
@@ -193,6 +250,20 @@ fn defects(arguments: &Arguments) -> bool {
         print_replay(arguments, &format!("defects --defect {defect} --from {from} --count {count}"));
     }
     missed.is_empty()
+}
+
+/// Shows that each preset catches an overlap in each recipe that it uses.
+fn overlaps(batch: &Batch) -> bool {
+    let mut fine = true;
+    for subject in &batch.subjects {
+        for (recipe, seed) in batch::catch_overlaps(batch, *subject, ALL_SCENES) {
+            let verdict =
+                seed.map_or_else(|| "NOT CAUGHT".to_owned(), |seed| format!("caught at seed {seed}"));
+            println!("{}: an overlap of the recipe {recipe} is {verdict}", subject.name());
+            fine &= seed.is_some();
+        }
+    }
+    fine
 }
 
 fn chosen_defects(arguments: &Arguments) -> Vec<Defect> {

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::group::Shown;
 use super::store::{Action, Change, Item, Key, Outcome};
-use super::words::{Answer, EndReason, Phase, Recipe, SessionEnd, Sight, Target};
+use super::words::{Answer, EndReason, Phase, Recipe, SessionEnd, Sight, Target, Tenure};
 use super::work::{Addition, Settlement, Stage, Verdict};
 
 /// One event of a run. Its [`Record`](super::Record) names the process and the time.
@@ -46,6 +46,16 @@ pub enum Event {
         grant: u64,
         /// The fencing token, or the term in an election.
         token: u64,
+    },
+    /// The simulator's judge has seen a grant begin or end. It judges during the run, and covers the
+    /// grants that no caller records.
+    Judged {
+        /// The recipe and the name of what is granted.
+        object: String,
+        /// The fencing token.
+        token: u64,
+        /// What it has seen.
+        tenure: Tenure,
     },
     /// The grant is a share of a lock that several callers can hold at once.
     ///

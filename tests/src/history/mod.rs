@@ -28,7 +28,7 @@ pub use event::Event;
 pub use group::Shown;
 pub use json::{Malformed, MalformedKind};
 pub use store::{Action, Change, Item, Key, Outcome, Version};
-pub use words::{Answer, EndReason, Phase, Recipe, SessionEnd, Sight, Target};
+pub use words::{Answer, EndReason, Phase, Recipe, SessionEnd, Sight, Target, Tenure};
 pub use work::{Addition, Settlement, Stage, Verdict};
 
 use serde::{Deserialize, Serialize};

@@ -105,3 +105,14 @@ pub enum Phase {
     /// Enough nodes are healthy, and the others stay broken. The liveness invariants apply too.
     Liveness,
 }
+
+/// What the simulator's judge has seen of a grant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Tenure {
+    /// The core is about to hand it out.
+    Granted,
+    /// It has stopped being valid since the judge's last look.
+    Lost,
+}

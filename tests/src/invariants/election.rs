@@ -12,6 +12,7 @@ use crate::history::{EndReason, Event, Recipe, Sight};
 /// Like L3, this needs [`Bounds::exclusive_in_time`].
 pub(super) const E1_ONE_LEADER: Invariant = Invariant {
     id: "E1",
+    name: "ONE_LEADER",
     sentence: "at every instant at most one node believes that it leads an election",
     guarantees: "R1, R2, G22, G25",
     judge: one_leader,
@@ -23,6 +24,7 @@ fn one_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 
 pub(super) const E2_TERMS_GROW: Invariant = Invariant {
     id: "E2",
+    name: "TERMS_GROW",
     sentence: "each leader of an election has a larger term than every earlier one",
     guarantees: "R3, G6",
     judge: terms_grow,
@@ -34,6 +36,7 @@ fn terms_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 
 pub(super) const E3_NO_RETURN: Invariant = Invariant {
     id: "E3",
+    name: "NO_RETURN",
     sentence: "leadership that was resigned or lost does not return: it ends before the resignation is \
                answered, no later renewal extends it, and no campaign is won twice",
     guarantees: "R4, R7",
@@ -47,6 +50,7 @@ fn no_return(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 
 pub(super) const E4_OBSERVERS_GO_FORWARD: Invariant = Invariant {
     id: "E4",
+    name: "OBSERVERS_GO_FORWARD",
     sentence: "an observer sees growing terms, each with the one node that leads in it, and finally \
                sees the newest",
     guarantees: "R9, G31, G32, G34",
@@ -189,6 +193,7 @@ fn ends_at_the_newest(
 /// A leader that is cut off from the backend steps down by its deadline, and its work is cancelled.
 pub(super) const E5_LEADER_STEPS_DOWN: Invariant = Invariant {
     id: "E5",
+    name: "LEADER_STEPS_DOWN",
     sentence: "a leader notices the loss of its leadership within the bound after it stops being \
                valid, or after its process thaws",
     guarantees: "R1, R2",
@@ -201,6 +206,7 @@ fn leader_steps_down(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
 
 pub(super) const E6_SOMEBODY_LEADS: Invariant = Invariant {
     id: "E6",
+    name: "SOMEBODY_LEADS",
     sentence: "after the last disturbance a healthy candidate is elected within the bound if no node \
                leads; a campaign that begins during an outage of the store is not won during that \
                outage",
@@ -233,6 +239,7 @@ fn somebody_leads(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 
 pub(super) const E7_NO_GHOST_LEADER: Invariant = Invariant {
     id: "E7",
+    name: "NO_GHOST_LEADER",
     sentence: "a campaign that was given up is not won, and the entries of a node that no longer \
                stands stay no longer than its session can live on",
     guarantees: "R4, R5, G22, G27",
@@ -246,6 +253,7 @@ fn no_ghost_leader(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 
 pub(super) const E8_NO_FLAPPING: Invariant = Invariant {
     id: "E8",
+    name: "NO_FLAPPING",
     sentence: "once the run is calm and the bound has passed, no healthy leader loses leadership \
                unless it gives it up itself",
     guarantees: "R1, R6, G25",

@@ -13,6 +13,7 @@ use crate::history::Shown;
 
 pub(super) const M1_VIEWS_NUMBERED: Invariant = Invariant {
     id: "M1",
+    name: "VIEWS_NUMBERED",
     sentence: "the number of a watcher's view grows by one for each change, and a change concerns one \
                member; the first view, and the view after a gap, arrive whole",
     guarantees: "G126",
@@ -66,6 +67,7 @@ fn wrong_view(last: Option<&View<'_>>, view: &View<'_>) -> Option<&'static str> 
 
 pub(super) const M2_DEAD_ARE_GONE: Invariant = Invariant {
     id: "M2",
+    name: "DEAD_ARE_GONE",
     sentence: "a member that died, left, or never joined is out of every healthy watcher's view within \
                a ttl and the slack",
     guarantees: "G27, G120, G122, G138",
@@ -136,6 +138,7 @@ fn entitled(index: &Index<'_>, group: &Group<'_>, shown: &Shown, until: u64) -> 
 
 pub(super) const M3_NOBODY_REMOVED: Invariant = Invariant {
     id: "M3",
+    name: "NOBODY_REMOVED",
     sentence: "once the run is calm and the bound has passed, no healthy member that does not leave \
                disappears from a view or changes its incarnation",
     guarantees: "G25, G122",
@@ -194,6 +197,7 @@ fn members_stay_in_view(
 
 pub(super) const M4_VIEWS_AGREE: Invariant = Invariant {
     id: "M4",
+    name: "VIEWS_AGREE",
     sentence: "once the run is calm and the bound has passed, all healthy watchers have the same view, \
                unless something has just changed",
     guarantees: "G120, G126",
@@ -247,6 +251,7 @@ fn sorted<'a>(view: &View<'a>) -> Vec<&'a Shown> {
 
 pub(super) const M5_INCARNATIONS_GROW: Invariant = Invariant {
     id: "M5",
+    name: "INCARNATIONS_GROW",
     sentence: "each join of a node has a larger incarnation than all before it, an incarnation belongs \
                to one process, and no watcher sees an earlier one after a later one",
     guarantees: "R3, G6, G121",
@@ -335,6 +340,7 @@ fn goes_forward(index: &Index<'_>, group: &Group<'_>, watcher: &Watcher<'_>) -> 
 
 pub(super) const M6_JOINS_ARE_SEEN: Invariant = Invariant {
     id: "M6",
+    name: "JOINS_ARE_SEEN",
     sentence: "once the run is calm, every healthy watcher sees a healthy member within a second of \
                its joining, and as long as it stays; a healthy process that wants to join has joined \
                within the bound",
@@ -386,6 +392,7 @@ fn joins_are_seen(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 
 pub(super) const M7_UPDATES_LAST: Invariant = Invariant {
     id: "M7",
+    name: "UPDATES_LAST",
     sentence: "no watcher sees an older profile of a member after a newer one, and once the run is \
                calm every healthy watcher sees an acknowledged update within a second",
     guarantees: "R9, G120, G124",

@@ -14,6 +14,7 @@ use crate::history::{Answer, Recipe};
 /// This holds through failovers, restarts and crashes.
 pub(super) const L1_TOKENS_GROW: Invariant = Invariant {
     id: "L1",
+    name: "TOKENS_GROW",
     sentence: "each grant of a lock carries a larger token than every earlier one",
     guarantees: "R3, G6",
     judge: tokens_grow,
@@ -26,6 +27,7 @@ fn tokens_grow(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 /// This holds unconditionally: no clock drift, pause or network fault may break it.
 pub(super) const L2_FENCED_EXCLUSION: Invariant = Invariant {
     id: "L2",
+    name: "FENCED_EXCLUSION",
     sentence: "a fenced resource accepts no write with a smaller token than one that it has accepted, \
                and a counter under the lock loses no increment",
     guarantees: "R3",
@@ -98,6 +100,7 @@ impl Counter {
 /// [`Bounds::exclusive_in_time`].
 pub(super) const L3_LEASE_EXCLUSION: Invariant = Invariant {
     id: "L3",
+    name: "LEASE_EXCLUSION",
     sentence: "two grants of a mutex are never held at the same time",
     guarantees: "R1, R2, G22, G25",
     judge: lease_exclusion,
@@ -110,6 +113,7 @@ fn lease_exclusion(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 /// The holder must notice the loss without any contact to the backend.
 pub(super) const L4_LOSS_NOTICED: Invariant = Invariant {
     id: "L4",
+    name: "LOSS_NOTICED",
     sentence: "a holder notices the loss of its lock within the bound after the grant stops being \
                valid, or after its process thaws",
     guarantees: "R1, R2",
@@ -130,6 +134,7 @@ const ENTRIES_AHEAD: usize = 2;
 /// hand-over is creating. Each of those serves one grant.
 pub(super) const L5_WAITERS_SERVED: Invariant = Invariant {
     id: "L5",
+    name: "WAITERS_SERVED",
     sentence: "after the last disturbance a healthy waiter gets a free lock within the bound; callers \
                of one process are served in order, and no caller is overtaken again and again",
     guarantees: "R5, R9, R10",
@@ -210,6 +215,7 @@ fn overtaking_is_bounded(index: &Index<'_>, bounds: &Bounds, object: &Object<'_>
 /// This covers calls that were cancelled, were dropped, or ended with an unknown outcome.
 pub(super) const L6_NO_GHOST_HOLDER: Invariant = Invariant {
     id: "L6",
+    name: "NO_GHOST_HOLDER",
     sentence: "a caller that gave up is granted nothing, no caller is granted twice, and the queue \
                entries of a finished call stay no longer than its session can live on",
     guarantees: "R4, R5, G22",
@@ -231,6 +237,7 @@ fn no_ghost_holder(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 /// node changes the entry of another node, and a holder's entry is not deleted while it holds.
 pub(super) const L7_STALE_CHANGES_NOTHING: Invariant = Invariant {
     id: "L7",
+    name: "STALE_CHANGES_NOTHING",
     sentence: "a release or renewal with a stale token changes nothing: no ended grant becomes valid \
                again, no entry of another node is touched, no holder's entry is deleted before it let \
                go",
@@ -296,6 +303,7 @@ fn not_deleted_while_held(index: &Index<'_>, bounds: &Bounds, owned: &Owned<'_>)
 /// in either one shows. Like L3, it needs [`Bounds::exclusive_in_time`].
 pub(super) const L8_LOCK_LINEARIZABLE: Invariant = Invariant {
     id: "L8",
+    name: "LOCK_LINEARIZABLE",
     sentence: "the grants and releases of a lock could have happened one after the other on a mutex \
                with growing tokens",
     guarantees: "R1, R3, G1",
@@ -359,6 +367,7 @@ fn operations(index: &Index<'_>, object: &Object<'_>) -> (Vec<Timed<MutexOperati
 /// Like L3, this needs [`Bounds::exclusive_in_time`].
 pub(super) const L9_SHARES_FIT: Invariant = Invariant {
     id: "L9",
+    name: "SHARES_FIT",
     sentence: "the shares of a read-write lock or semaphore that are held at one instant never exceed \
                its permits, so a writer is alone",
     guarantees: "R1, R2, G140, G146",
@@ -404,6 +413,7 @@ fn shares_fit(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 /// provided that the two are compatible.
 pub(super) const L10_SHARED_TOKENS: Invariant = Invariant {
     id: "L10",
+    name: "SHARED_TOKENS",
     sentence: "each grant of a read-write lock or semaphore has a token of its own, larger than those \
                of earlier grants that exclude it; a writer that downgrades keeps its token",
     guarantees: "R3, G140, G143, G146",
@@ -452,6 +462,7 @@ fn wrong_token(other: &Grant, grant: &Grant) -> Option<&'static str> {
 /// a waiter as it had callers when that waiter queued. Each of those entries serves one grant.
 pub(super) const L11_NOBODY_STARVES: Invariant = Invariant {
     id: "L11",
+    name: "NOBODY_STARVES",
     sentence: "once the run is calm, while a healthy caller waits, no other process receives more \
                shares than it had callers waiting when that caller queued",
     guarantees: "R10, G141, G147",

@@ -13,7 +13,7 @@
 //! * *The bound* is [`Bounds::loss_notice`] for noticing a loss, and otherwise
 //!   [`Bounds::recovery`].
 //!
-//! Liveness (such as L5, E6, E8, P2, P4, P6, W6, S2, and the last part of E4 and V1) is judged only
+//! Liveness (such as L5, E6, E8, PT2, PT4, PT6, W6, S2, and the last part of E4 and V1) is judged only
 //! once the run is calm, and only for healthy processes. A run without a liveness phase is judged
 //! by its safety alone.
 //!
@@ -51,13 +51,13 @@
 //! | M5 | each join of a node has a larger incarnation than all before it, an incarnation belongs to one process, and no watcher sees an earlier one after a later one | R3, G6, G121 |
 //! | M6 | once the run is calm, every healthy watcher sees a healthy member within a second of its joining, and as long as it stays; a healthy process that wants to join has joined within the bound | R9, G120, G123 |
 //! | M7 | no watcher sees an older profile of a member after a newer one, and once the run is calm every healthy watcher sees an acknowledged update within a second | R9, G120, G124 |
-//! | P1 | at most one member owns a partition at any instant, unless it is moved by force; each owner has a larger token than every earlier one, and no two owners share a token | R1, R2, R3, G170 |
-//! | P2 | after the last disturbance every partition has an owner within the bound, if a healthy member is willing to own it | R7, R9, G170, G173, G174 |
-//! | P3 | a partition that was given up or lost does not become valid again, none is granted to a member that has left, and a loss is noticed within the bound | R1, R2, R4, G172, G182 |
-//! | P4 | when nothing has been disturbed for twice the bound, the numbers of partitions that two healthy members of a group own differ by at most one | G171 |
-//! | P5 | a member that joins or leaves moves at most one partition more than its share, and none between two other members | G171, G175 |
-//! | P6 | when nothing has been disturbed for twice the bound, no healthy member loses a partition or is given one that another healthy member had | G171, G175 |
-//! | P7 | only the member that is the elected assignor at that instant commits a change of the assignments, and each number that it gives the plan is larger than all before it | R11, G174 |
+//! | PT1 | at most one member owns a partition at any instant, unless it is moved by force; each owner has a larger token than every earlier one, and no two owners share a token | R1, R2, R3, G170 |
+//! | PT2 | after the last disturbance every partition has an owner within the bound, if a healthy member is willing to own it | R7, R9, G170, G173, G174 |
+//! | PT3 | a partition that was given up or lost does not become valid again, none is granted to a member that has left, and a loss is noticed within the bound | R1, R2, R4, G172, G182 |
+//! | PT4 | when nothing has been disturbed for twice the bound, the numbers of partitions that two healthy members of a group own differ by at most one | G171 |
+//! | PT5 | a member that joins or leaves moves at most one partition more than its share, and none between two other members | G171, G175 |
+//! | PT6 | when nothing has been disturbed for twice the bound, no healthy member loses a partition or is given one that another healthy member had | G171, G175 |
+//! | PT7 | only the member that is the elected assignor at that instant commits a change of the assignments, and each number that it gives the plan is larger than all before it | R11, G174 |
 //! | W1 | only the current claim completes an item, a completed item is not claimed, changed or completed again until it is deleted, and only one completion is accepted | G190, G194, G202 |
 //! | W2 | an item is reported as new once for each time that it was added, and it stays in the store until a caller removes it or its retention after completion has ended | G191, G202 |
 //! | W3 | at most one worker holds a claim of an item at any instant, with a larger token and a later attempt than every earlier one; an item is claimed only when it is ready and due, and no worker takes it from a valid claim | R1, R2, R3, G192, G193, G196 |
@@ -113,6 +113,8 @@ use violation::Finding;
 pub struct Invariant {
     /// Its id, such as `"L3"`.
     pub id: &'static str,
+    /// Its name, such as `"LEASE_EXCLUSION"`.
+    pub name: &'static str,
     /// The property, in one sentence.
     pub sentence: &'static str,
     /// The guarantees of the guide and the safety rules that the property comes from.
@@ -169,13 +171,13 @@ pub const ALL: &[Invariant] = &[
     group::M5_INCARNATIONS_GROW,
     group::M6_JOINS_ARE_SEEN,
     group::M7_UPDATES_LAST,
-    partition::P1_ONE_OWNER,
-    partition::P2_EVERY_PARTITION_IS_OWNED,
-    partition::P3_GIVEN_UP_FOR_GOOD,
-    partition::P4_BALANCED,
-    partition::P5_MOVES_ARE_FEW,
-    partition::P6_NOTHING_MOVES_FOR_NOTHING,
-    partition::P7_ONLY_THE_ELECTED_ASSIGNS,
+    partition::PT1_ONE_OWNER,
+    partition::PT2_EVERY_PARTITION_IS_OWNED,
+    partition::PT3_GIVEN_UP_FOR_GOOD,
+    partition::PT4_BALANCED,
+    partition::PT5_MOVES_ARE_FEW,
+    partition::PT6_NOTHING_MOVES_FOR_NOTHING,
+    partition::PT7_ONLY_THE_ELECTED_ASSIGNS,
     work_set::W1_COMPLETED_ONCE,
     work_set::W2_NOTHING_IS_LOST,
     work_set::W3_ONE_CLAIMER,

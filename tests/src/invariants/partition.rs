@@ -1,7 +1,7 @@
-//! The invariants of partitions, P1 to P7.
+//! The invariants of partitions, PT1 to PT7.
 //!
 //! In a history, each member has a call open for every partition of its group, and owning a
-//! partition is a grant. P1 to P3 check these grants, P4 to P6 check the balance, and P7 checks the
+//! partition is a grant. PT1 to PT3 check these grants, PT4 to PT6 check the balance, and PT7 checks the
 //! assignor.
 
 use std::collections::BTreeMap;
@@ -14,8 +14,9 @@ use crate::history::{EndReason, Recipe};
 
 /// Like L3, the exclusion in time needs [`Bounds::exclusive_in_time`]. A fenced partition may be
 /// moved by force, so it is recorded as one share of several. Only its tokens protect it.
-pub(super) const P1_ONE_OWNER: Invariant = Invariant {
-    id: "P1",
+pub(super) const PT1_ONE_OWNER: Invariant = Invariant {
+    id: "PT1",
+    name: "ONE_OWNER",
     sentence: "at most one member owns a partition at any instant, unless it is moved by force; each \
                owner has a larger token than every earlier one, and no two owners share a token",
     guarantees: "R1, R2, R3, G170",
@@ -53,8 +54,9 @@ fn one_owner(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
     Ok(())
 }
 
-pub(super) const P2_EVERY_PARTITION_IS_OWNED: Invariant = Invariant {
-    id: "P2",
+pub(super) const PT2_EVERY_PARTITION_IS_OWNED: Invariant = Invariant {
+    id: "PT2",
+    name: "EVERY_PARTITION_IS_OWNED",
     sentence: "after the last disturbance every partition has an owner within the bound, if a healthy \
                member is willing to own it",
     guarantees: "R7, R9, G170, G173, G174",
@@ -65,8 +67,9 @@ fn every_partition_is_owned(index: &Index<'_>, bounds: &Bounds) -> Result<(), Fi
     rules::free_objects_are_granted(index, bounds, Recipe::Partition)
 }
 
-pub(super) const P3_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
-    id: "P3",
+pub(super) const PT3_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
+    id: "PT3",
+    name: "GIVEN_UP_FOR_GOOD",
     sentence: "a partition that was given up or lost does not become valid again, none is granted to a \
                member that has left, and a loss is noticed within the bound",
     guarantees: "R1, R2, R4, G172, G182",
@@ -81,8 +84,9 @@ fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
 }
 
 /// This assumes that every member is willing to own every partition of its group.
-pub(super) const P4_BALANCED: Invariant = Invariant {
-    id: "P4",
+pub(super) const PT4_BALANCED: Invariant = Invariant {
+    id: "PT4",
+    name: "BALANCED",
     sentence: "when nothing has been disturbed for twice the bound, the numbers of partitions that two \
                healthy members of a group own differ by at most one",
     guarantees: "G171",
@@ -151,8 +155,9 @@ fn owned_by(index: &Index<'_>, partitions: &[&Object<'_>], end: u64) -> BTreeMap
 
 /// A join or a leave is judged only if nothing else happens from before it until all partitions are
 /// owned and balanced again. This assumes that every member is willing to own every partition.
-pub(super) const P5_MOVES_ARE_FEW: Invariant = Invariant {
-    id: "P5",
+pub(super) const PT5_MOVES_ARE_FEW: Invariant = Invariant {
+    id: "PT5",
+    name: "MOVES_ARE_FEW",
     sentence: "a member that joins or leaves moves at most one partition more than its share, and none \
                between two other members",
     guarantees: "G171, G175",
@@ -336,8 +341,9 @@ impl<'i, 'a> Group<'i, 'a> {
     }
 }
 
-pub(super) const P6_NOTHING_MOVES_FOR_NOTHING: Invariant = Invariant {
-    id: "P6",
+pub(super) const PT6_NOTHING_MOVES_FOR_NOTHING: Invariant = Invariant {
+    id: "PT6",
+    name: "NOTHING_MOVES_FOR_NOTHING",
     sentence: "when nothing has been disturbed for twice the bound, no healthy member loses a \
                partition or is given one that another healthy member had",
     guarantees: "G171, G175",
@@ -371,8 +377,9 @@ fn nothing_moves_for_nothing(index: &Index<'_>, bounds: &Bounds) -> Result<(), F
 }
 
 /// The plan of a deposed assignor must never take effect.
-pub(super) const P7_ONLY_THE_ELECTED_ASSIGNS: Invariant = Invariant {
-    id: "P7",
+pub(super) const PT7_ONLY_THE_ELECTED_ASSIGNS: Invariant = Invariant {
+    id: "PT7",
+    name: "ONLY_THE_ELECTED_ASSIGNS",
     sentence: "only the member that is the elected assignor at that instant commits a change of the \
                assignments, and each number that it gives the plan is larger than all before it",
     guarantees: "R11, G174",

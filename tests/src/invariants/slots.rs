@@ -10,6 +10,7 @@ use crate::history::Recipe;
 
 pub(super) const S1_ONE_HOLDER: Invariant = Invariant {
     id: "S1",
+    name: "ONE_HOLDER",
     sentence: "at most one process holds a slot at any instant, with a larger token than every earlier \
                one; a slot that was given up or lost does not become valid again, and a loss is noticed \
                within the bound",
@@ -30,6 +31,7 @@ fn one_holder(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 
 pub(super) const S2_FREE_SLOTS_ARE_TAKEN: Invariant = Invariant {
     id: "S2",
+    name: "FREE_SLOTS_ARE_TAKEN",
     sentence: "after the last disturbance a free slot is given within the bound to a healthy process \
                that wants one, if it was ever held",
     guarantees: "R7, R9, R10, G210, G212",

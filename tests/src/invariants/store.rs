@@ -15,6 +15,7 @@ use crate::history::{Action, Outcome, SessionEnd, Version};
 /// The requests are get, create, update by stamp and delete by stamp.
 pub(super) const K1_LINEARIZABLE: Invariant = Invariant {
     id: "K1",
+    name: "LINEARIZABLE",
     sentence: "the requests on each entry could have happened one after the other, each between its \
                call and its answer",
     guarantees: "G1, G2, G3, G14",
@@ -71,6 +72,7 @@ fn timed(request: &Request<'_>, bounds: &Bounds) -> Option<Timed<EntryOperation>
 
 pub(super) const K2_ONCE_PER_VERSION: Invariant = Invariant {
     id: "K2",
+    name: "ONCE_PER_VERSION",
     sentence: "no two updates of one state and no two deletions of one incarnation succeed, and each \
                write has a revision of its own, larger than what it replaced",
     guarantees: "G1, G5, G6",
@@ -120,6 +122,7 @@ fn once_per_version(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 /// of the store. It is skipped after a rollback, which can bring entries back.
 pub(super) const K3_EXPIRY: Invariant = Invariant {
     id: "K3",
+    name: "EXPIRY",
     sentence: "a session expires no earlier than a ttl after its last successful renewal was sent, and \
                no later than a ttl and the slack after the last one that can have counted; its entries \
                vanish with it for good",
@@ -216,6 +219,7 @@ fn entries_vanish(index: &Index<'_>) -> Result<(), Finding> {
 
 pub(super) const K4_LOSS_REPORTED: Invariant = Invariant {
     id: "K4",
+    name: "LOSS_REPORTED",
     sentence: "no renewal that was sent after the end of its session succeeds, and no commit of the \
                session is applied any more",
     guarantees: "G23, G24, G27",
@@ -252,6 +256,7 @@ fn loss_reported(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
 /// A backend that does not know the outcome of a request must report it as unknown.
 pub(super) const K5_UNKNOWN_SURFACES: Invariant = Invariant {
     id: "K5",
+    name: "UNKNOWN_SURFACES",
     sentence: "a request that was reported as not applied has no effect, not even later, and one that \
                was reported as applied has its effect in the reported revision",
     guarantees: "G1",
@@ -323,6 +328,7 @@ fn commits_match(index: &Index<'_>) -> Result<(), Finding> {
 /// This holds however often the request is sent.
 pub(super) const K6_APPLIED_ONCE: Invariant = Invariant {
     id: "K6",
+    name: "APPLIED_ONCE",
     sentence: "no request is applied twice: not in the store's log, and no value is read with two \
                different revisions",
     guarantees: "G1",
@@ -371,6 +377,7 @@ const GUARANTEED_VALUE_BYTES: u64 = 64 * 1024;
 /// operations per transaction.
 pub(super) const K7_LIMITS: Invariant = Invariant {
     id: "K7",
+    name: "LIMITS",
     sentence: "a value beyond the backend's limit is refused, a value within the contract's limit is \
                not, and a refused request has no effect",
     guarantees: "G10, G11",

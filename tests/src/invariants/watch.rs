@@ -14,6 +14,7 @@ use crate::history::{Change, Item};
 /// changes follow a snapshot.
 pub(super) const V1_NOTHING_MISSED: Invariant = Invariant {
     id: "V1",
+    name: "NOTHING_MISSED",
     sentence: "a watch shows only committed states and misses none silently: it has delivered each \
                state up to its revision or a later one, and a gap ends with a snapshot",
     guarantees: "G30, G31, G32, G33",
@@ -27,6 +28,7 @@ fn nothing_missed(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> {
 /// This also holds when a watch resumes after a gap.
 pub(super) const V3_NEVER_BACK: Invariant = Invariant {
     id: "V3",
+    name: "NEVER_BACK",
     sentence: "a watch never goes back, neither in its revision nor in the state of an entry, and does \
                not begin before what its session had seen",
     guarantees: "G33, G34",

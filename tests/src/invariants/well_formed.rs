@@ -8,6 +8,7 @@ use super::violation::Finding;
 /// This comes first, because a checker may pass a malformed history for the wrong reason.
 pub(super) const H1_WELL_FORMED: Invariant = Invariant {
     id: "H1",
+    name: "WELL_FORMED",
     sentence: "every record names calls, grants, watches, requests and faults that the history knows, \
                and no number is used twice",
     guarantees: "the recorder's",

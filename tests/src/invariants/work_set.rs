@@ -13,6 +13,7 @@ use crate::history::{Recipe, Settlement, Stage, Verdict};
 
 pub(super) const W1_COMPLETED_ONCE: Invariant = Invariant {
     id: "W1",
+    name: "COMPLETED_ONCE",
     sentence: "only the current claim completes an item, a completed item is not claimed, changed or \
                completed again until it is deleted, and only one completion is accepted",
     guarantees: "G190, G194, G202",
@@ -78,6 +79,7 @@ fn accepted_once(index: &Index<'_>) -> Result<(), Finding> {
 
 pub(super) const W2_NOTHING_IS_LOST: Invariant = Invariant {
     id: "W2",
+    name: "NOTHING_IS_LOST",
     sentence: "an item is reported as new once for each time that it was added, and it stays in the \
                store until a caller removes it or its retention after completion has ended",
     guarantees: "G191, G202",
@@ -180,6 +182,7 @@ fn done_at(index: &Index<'_>, item: &Item<'_>, done: &ItemState<'_>) -> u64 {
 
 pub(super) const W3_ONE_CLAIMER: Invariant = Invariant {
     id: "W3",
+    name: "ONE_CLAIMER",
     sentence: "at most one worker holds a claim of an item at any instant, with a larger token and a \
                later attempt than every earlier one; an item is claimed only when it is ready and due, \
                and no worker takes it from a valid claim",
@@ -279,6 +282,7 @@ fn not_taken_from_its_holder(index: &Index<'_>, item: &Item<'_>) -> Result<(), F
 
 pub(super) const W4_ANSWERS_ARE_TRUE: Invariant = Invariant {
     id: "W4",
+    name: "ANSWERS_ARE_TRUE",
     sentence: "an applied settlement changed the item from that claim to the requested state, a stale \
                or failed one did not complete it, and a result of another worker belongs to the claim \
                that it names",
@@ -396,6 +400,7 @@ fn stood(item: &Item<'_>, token: u64, from: u64, to: u64) -> bool {
 
 pub(super) const W5_GIVEN_UP_FOR_GOOD: Invariant = Invariant {
     id: "W5",
+    name: "GIVEN_UP_FOR_GOOD",
     sentence: "a claim that was settled or lost does not become valid again, no call is granted twice \
                or after it gave up, and a loss is noticed within the bound",
     guarantees: "R1, R2, R4, G199",
@@ -411,6 +416,7 @@ fn given_up_for_good(index: &Index<'_>, bounds: &Bounds) -> Result<(), Finding> 
 
 pub(super) const W6_TAKEN_UP_AGAIN: Invariant = Invariant {
     id: "W6",
+    name: "TAKEN_UP_AGAIN",
     sentence: "after the last disturbance an item that is due, or whose claim no worker holds any \
                more, is taken up within the bound, if a healthy worker waits for items",
     guarantees: "R7, R9, G192, G195, G196, G200",

@@ -1,5 +1,6 @@
 //! Runs many seeds on several threads.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -8,7 +9,10 @@ use ha_core::defects::Bug;
 
 use super::counters::{Counter, Counters};
 use super::defects::Defect;
-use super::run::{ASSERTION, Report, Settings, Subject, run};
+use super::grants::ONE_HOLDER;
+use super::presets::Subject;
+use super::rules::ASSERTIONS_HOLD;
+use super::run::{Report, Settings, run};
 use crate::fixtures::Stopwatch;
 
 /// In a batch of this many seeds or more, every kind of fault must have happened.
@@ -94,8 +98,8 @@ pub fn run_all(batch: &Batch, subject: Subject, settings: Settings) -> Outcome {
     let mut outcome = outcome.into_inner().unwrap_or_else(PoisonError::into_inner);
     outcome.took = began.elapsed();
     outcome.failed.sort_by_key(|report| report.seed);
-    if outcome.seeds >= REPRESENTATIVE {
-        outcome.missing = outcome.counters.missing(subject.counters());
+    if outcome.seeds >= REPRESENTATIVE && settings.condition.is_none() {
+        outcome.missing = outcome.counters.missing(subject.preset().counters.concat());
     }
     outcome
 }
@@ -114,7 +118,7 @@ pub struct Catch {
     pub seed: u64,
     /// The recipe that ran.
     pub subject: &'static str,
-    /// The ids of the invariants that do not hold.
+    /// The rules that are broken, each as its id and its name.
     pub invariants: Vec<String>,
 }
 
@@ -136,7 +140,7 @@ fn catch_at(subject: Subject, seed: u64, defect: Defect) -> Option<Catch> {
     let invariants: Vec<_> = report.violations.iter().map(id).collect();
     // An assertion must not mask that the history checkers no longer detect a defect.
     let is_for_assertions = defect == Defect::Core(Bug::PendingOutlivesSession);
-    let is_caught = invariants.iter().any(|id| (id == ASSERTION) == is_for_assertions);
+    let is_caught = invariants.iter().any(|id| (*id == ASSERTIONS_HOLD.to_string()) == is_for_assertions);
     is_caught.then(|| Catch { seed, subject: subject.name(), invariants })
 }
 
@@ -157,4 +161,19 @@ fn search(batch: &Batch, defect: Defect) -> Option<Catch> {
         true
     });
     first.into_inner().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Plants the overlap of each recipe that the first `sample` seeds of `subject` use. Returns those
+/// recipes, each with the first seed of the batch in which the judge sees two holders.
+#[must_use]
+pub fn catch_overlaps(batch: &Batch, subject: Subject, sample: u64) -> Vec<(&'static str, Option<u64>)> {
+    let seeds = batch.from..batch.from + batch.count;
+    let clean = seeds.clone().take(sample as usize).map(|seed| run(subject, seed, Settings::default()));
+    let used = BTreeSet::from_iter(clean.flat_map(|report| report.recipes));
+    let is_caught = |seed, defect| {
+        let report = run(subject, seed, Settings { defect: Some(defect), ..Settings::default() });
+        report.violations.iter().any(|violation| violation.starts_with(&ONE_HOLDER.to_string()))
+    };
+    let overlaps = Defect::OVERLAPS.into_iter().filter(|(recipe, _)| used.contains(recipe));
+    overlaps.map(|(recipe, defect)| (recipe, seeds.clone().find(|seed| is_caught(*seed, defect)))).collect()
 }

@@ -24,7 +24,6 @@ macro_rules! counters {
     };
 }
 
-// New counters go at the end, because programs can cast a counter to its number.
 counters! {
     /// A request never arrived.
     LostRequest = "requests lost before their effect",
@@ -48,6 +47,8 @@ counters! {
     CutReplies = "nodes whose replies were cut",
     /// All traffic of a node except its renewals was cut.
     CutData = "nodes cut off but for their renewals",
+    /// No node reached the store.
+    Outage = "outages of the store",
     /// A node was frozen.
     Frozen = "nodes frozen",
     /// A node was frozen for longer than the ttl.
@@ -240,6 +241,7 @@ impl Counter {
         Self::CutRequests,
         Self::CutReplies,
         Self::CutData,
+        Self::Outage,
         Self::Frozen,
         Self::FrozenLong,
         Self::Suspended,
@@ -379,6 +381,14 @@ impl Counter {
     /// The events of workloads with grants.
     pub(super) const OF_RECIPES: &'static [Self] =
         &[Self::Granted, Self::LostWhileHeld, Self::MovedNode, Self::StaleWrite];
+
+    pub(super) const OF_ELECTIONS: &'static [Self] = &[Self::Transferred, Self::Vanished];
+    pub(super) const OF_SHARES: &'static [Self] = &[Self::Downgraded];
+    pub(super) const OF_GROUPS: &'static [Self] = &[Self::Joined, Self::Rejoined, Self::Resynced];
+    pub(super) const OF_NAMES: &'static [Self] = &[Self::LastAct, Self::Revoked, Self::ShutDown];
+    pub(super) const OF_KEPT_ITEMS: &'static [Self] = &[Self::KeptItemRescued, Self::KeptItemMerged];
+    pub(super) const OF_CRASHES: &'static [Self] = &[Self::CrashReported, Self::CrashReportedLate];
+    pub(super) const OF_FLEETS: &'static [Self] = &[Self::Crashed, Self::Restarted, Self::StallReported];
 
     /// The events of workloads that wait in a queue.
     pub(super) const OF_QUEUES: &'static [Self] = &[Self::Older];

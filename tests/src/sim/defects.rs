@@ -7,7 +7,7 @@ use std::fmt;
 
 use ha_core::defects::{Bug, plant};
 
-use super::run::Subject;
+use super::presets::Subject;
 
 /// A defect of the store or of its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -77,6 +77,16 @@ pub enum Defect {
 }
 
 impl Defect {
+    /// An overlap for each recipe that a [report](super::Report::recipes) names.
+    pub const OVERLAPS: [(&'static str, Self); 6] = [
+        ("lock", Self::Core(Bug::LocksOverlap)),
+        ("election", Self::Core(Bug::TermsOverlap)),
+        ("job", Self::Core(Bug::RunsOverlap)),
+        ("slot", Self::Core(Bug::SlotsOverlap)),
+        ("partition", Self::Core(Bug::PartitionsOverlap)),
+        ("claim", Self::Core(Bug::ClaimsOverlap)),
+    ];
+
     /// All defects.
     pub fn all() -> impl Iterator<Item = Self> {
         let core = Bug::ALL.iter().copied().map(Self::Core);
@@ -94,10 +104,8 @@ impl Defect {
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
         let Self::Core(bug) = self else {
-            use Subject::{Cas, Crashes, Fleet, Keys, Load, Move, Names, Pair, Registry, Sick, Trackers};
-            let own_defects_only =
-                [Keys, Crashes, Cas, Fleet, Trackers, Names, Move, Load, Sick, Pair, Registry];
-            return !own_defects_only.contains(&subject);
+            use Subject::{Election, Group, Mutex, Partitions, Shared, Store, Work};
+            return [Mutex, Election, Shared, Group, Partitions, Work, Store].contains(&subject);
         };
         if let Some(workload) = only_workload(bug) {
             return subject == workload;
@@ -148,6 +156,7 @@ impl Defect {
             Bug::MissingPidProvesCrash | Bug::CrashEndsNewSession | Bug::DeadReporterAwaited => {
                 subject == Subject::Crashes
             }
+            _ if Self::OVERLAPS.iter().any(|(_, overlap)| *overlap == self) => true,
             Bug::PendingOutlivesSession => true,
             _ => [Subject::Mutex, Subject::Shared, Subject::Election].contains(&subject),
         }
@@ -388,6 +397,7 @@ fn is_of_cas(bug: Bug) -> bool {
         Bug::TimeoutIgnoresTtl,
         Bug::LosersHurry,
         Bug::LoadIgnored,
+        Bug::NewcomersInLockstep,
         Bug::NoRoomForNewcomers,
         Bug::DeadSessionsNotAwaited,
         Bug::TokenBaseForgotten,

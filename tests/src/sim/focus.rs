@@ -1,16 +1,14 @@
 //! Steers some runs towards races that random faults hardly ever cause.
 //!
-//! A focused run has few kinds of faults, but has them often, or at the critical moment. The seed
-//! chooses the focus without a draw, so a new focus changes no other run.
+//! A focused run has few kinds of faults, but has them often, or at the critical moment.
 
 use std::time::Duration;
 
 use super::plan::{FaultKind, Plan};
-use super::run::Subject;
 use super::world::network::Conditions;
 
 /// One of this many seeds has each focus of its workload.
-const EVERY: u64 = 32;
+const EVERY: usize = 32;
 
 /// The race that a run aims at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,20 +26,17 @@ pub(super) enum Focus {
 }
 
 impl Focus {
-    pub(super) fn of(subject: Subject, seed: u64) -> Option<Self> {
-        // These seeds include none that the tests keep for another defect.
-        match (subject, seed % EVERY) {
-            (Subject::Election, 3) => Some(Self::DeposedLeader),
-            (Subject::Election, 7) => Some(Self::SlowRenewals),
-            (Subject::Group, 3) => Some(Self::OverlappingUpdates),
-            (Subject::Partitions, 6) => Some(Self::LateDeletion),
-            (Subject::Partitions, 22) => Some(Self::SilentOwners),
-            _ => None,
+    /// Gives some runs one of `foci`, by the option `name`.
+    pub(super) fn draw(name: &'static str, foci: &[Self], plan: &mut Plan) {
+        let positions: [usize; EVERY] = std::array::from_fn(|position| position);
+        if let Some(focus) = foci.get(plan.options.one_of(name, &positions)) {
+            focus.shape(plan);
         }
     }
 
     /// Replaces the faults of `plan`.
-    pub(super) fn shape(self, plan: &mut Plan) {
+    fn shape(self, plan: &mut Plan) {
+        plan.fault_free = false;
         let millis = Duration::from_millis;
         let jitter = |slow, longest| Conditions { slow, slow_max: millis(longest), ..Conditions::ideal() };
         (plan.focus, plan.faults, plan.conditions) = (Some(self), Vec::new(), Conditions::ideal());
@@ -52,7 +47,7 @@ impl Focus {
                 (plan.faults, plan.pause) = (vec![(FaultKind::Suspend, 1)], millis(1_200));
             }
             Self::OverlappingUpdates => (plan.conditions, plan.drop_calls) = (jitter(500, 200), 500),
-            Self::LateDeletion => (plan.deletes_partitions, plan.assignor_crash) = (true, None),
+            Self::LateDeletion => plan.assignor_crash = None,
             Self::SilentOwners => {
                 (plan.faults, plan.pause) = (vec![(FaultKind::Delete, 4), (FaultKind::Cut, 1)], millis(300));
             }

@@ -2,34 +2,34 @@
 //! everything.
 //!
 //! The real coordinator and the real recipes run unchanged in a [`World`]. [`run()`] runs one seed,
-//! and [`batch`] runs many. A run has these parts:
-//!
-//! * `plan` draws the faults and options of the run from the seed. `focus` steers some runs towards
-//!   a rare race.
-//! * `world/` has the executor, the nodes, the network, the store, and the nemesis that injects the
-//!   faults.
-//! * `workloads/` has the programs that the nodes run, one for each recipe.
-//! * `recorder/` writes the [`History`](crate::history::History), and `judge` checks it against the
-//!   [invariants](crate::invariants).
-//! * `defects` and `counters` test the simulation itself: it must catch each planted defect, and
-//!   each kind of fault must happen.
+//! and [`batch`] runs many. `docs/contributing/simulation.md` explains the parts.
 //!
 //! `cargo xtask sim --recipe <recipe> --seed <seed>` replays a seed that failed.
 
 pub mod batch;
+mod cancel;
+mod conditions;
 mod counters;
 mod defects;
+mod exceptions;
 mod focus;
-mod judge;
+mod grants;
+mod node;
+mod options;
 mod plan;
+mod presets;
 mod recorder;
+mod rules;
 mod run;
+mod workload;
 mod workloads;
 mod world;
 
 pub use crate::random::Random;
 pub use counters::{Counter, Counters};
 pub use defects::{Defect, StoreBug};
-pub use run::{Report, Settings, Subject, run};
+pub use presets::Subject;
+pub use rules::{Rule, Scope};
+pub use run::{Report, Settings, run};
 pub use world::executor::{NodeId, Sleep, World};
 pub use world::node::{Clock, SimRuntime};

@@ -5,13 +5,16 @@
 use std::time::Duration;
 
 use super::focus::Focus;
+use super::options::Options;
 use super::recorder::steps::AssignorCrash;
 use super::world::network::Conditions;
 use crate::random::Random;
 
 /// The options of one run.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(super) struct Plan {
+    /// The options that have a name.
+    pub(super) options: Options,
     /// How many nodes take part.
     pub(super) nodes: usize,
     /// How many tasks of each node contend for the same object.
@@ -44,14 +47,14 @@ pub(super) struct Plan {
     pub(super) uses_old_primary: bool,
     /// Whether, after a failover, only the renewals of the leader reach the store.
     pub(super) cuts_leader_data: bool,
-    /// Whether the members of partitions restart them, leave together and try to delete them.
-    pub(super) deletes_partitions: bool,
     /// Whether the nodes have crash detection.
     pub(super) detects_crashes: bool,
-    /// Whether crashes are the only fault, and come in quick succession.
-    pub(super) only_crashes: bool,
-    /// Whether the run has no faults at all. Only a workload that needs such runs uses this.
+    /// Whether the run has no faults at all.
     pub(super) fault_free: bool,
+    /// Whether all entries are those of recipes.
+    pub(super) uses_recipes: bool,
+    /// The shortest time for which a completed item is retained.
+    pub(super) retention: Duration,
     /// Whether a transaction may name only a dozen entries.
     pub(super) has_tiny_transactions: bool,
     /// Whether values and pages are tiny too.
@@ -89,6 +92,8 @@ pub(super) enum FaultKind {
     Lose,
     /// The servers shorten the ttl of a node's session.
     Shorten,
+    /// No node reaches the store for a while.
+    Outage,
 }
 
 impl FaultKind {
@@ -102,26 +107,27 @@ impl FaultKind {
         Self::Expire,
         Self::Delete,
         Self::Forget,
+        Self::Lose,
+        Self::Shorten,
     ];
 
-    /// These kinds are drawn last, so that they do not change the rest of a seed's plan.
-    const LATER: &'static [Self] = &[Self::Lose, Self::Shorten];
+    /// The kinds after which a process finds entries that it has not written, or misses its own.
+    pub(super) const BY_OTHERS: &'static [Self] =
+        &[Self::Forget, Self::Delete, Self::Restart, Self::Replace, Self::Lose, Self::Shorten];
 }
 
 impl Plan {
     /// Draws the plan of a run with this many nodes, whose two phases take `total` together.
     #[must_use]
-    pub(super) fn draw(random: &mut Random, nodes: usize, total: Duration) -> Self {
+    pub(super) fn draw(options: Options, nodes: usize, total: Duration) -> Self {
+        let random = &mut Random::new(options.seed());
         let ttl = Duration::from_millis(random.between(1_500, 5_000));
         // Each kind is on in half of the runs, so that some runs show one kind alone.
-        let choose = |random: &mut Random, kinds: &[FaultKind]| -> Vec<_> {
-            let on = kinds.iter().filter_map(|kind| {
-                let on = random.chance(500);
-                on.then(|| (*kind, random.between(1, 4)))
-            });
-            on.collect()
-        };
-        let faults = choose(random, FaultKind::ALL);
+        let weighted = |kind: &FaultKind| random.chance(500).then(|| (*kind, random.between(1, 4)));
+        let mut faults = Vec::from_iter(FaultKind::ALL.iter().filter_map(weighted));
+        if options.one_in(4, "outages") {
+            faults.push((FaultKind::Outage, 1));
+        }
         let bad = random.chance(700);
         let slow_max = Duration::from_millis(random.between(100, 10_000));
         let conditions = if bad {
@@ -136,7 +142,7 @@ impl Plan {
         } else {
             Conditions::ideal()
         };
-        let mut plan = Self {
+        Self {
             nodes,
             callers: usize::try_from(random.between(1, 3)).unwrap_or(1),
             ttl,
@@ -155,65 +161,68 @@ impl Plan {
             assignor_crash: random
                 .chance(500)
                 .then(|| AssignorCrash { step: random.between(1, 16), times: random.between(1, 6) }),
-            fault_free: random.chance(100),
             uses_old_primary: random.chance(500),
             cuts_leader_data: false,
-            deletes_partitions: false,
             detects_crashes: false,
-            only_crashes: false,
-            has_tiny_transactions: false,
+            fault_free: false,
+            uses_recipes: true,
+            retention: Duration::ZERO,
+            has_tiny_transactions: options.one_in(8, "tiny transactions"),
             has_tiny_entries: false,
             declares_tiny_values: false,
             focus: None,
-        };
-        plan.faults.extend(choose(random, FaultKind::LATER));
-        plan
+            options,
+        }
     }
 
-    /// Whether the store chooses the items of a claim, which it does in half of the runs.
-    ///
-    /// This is derived from another option, because a further draw would change the run of every
-    /// seed.
+    /// Whether the store chooses the items of a claim.
     pub(super) fn takes(&self) -> bool {
-        self.clock_rate % 2 == 0
+        self.options.one_in(2, "takes")
     }
 
-    /// Whether watches deliver values at once. They do in half of the runs, independently of
-    /// `takes`.
+    /// Whether watches deliver values at once.
     pub(super) fn watches_tell_values(&self) -> bool {
-        self.clock_rate / 2 % 2 == 0
+        self.options.one_in(2, "watches tell values")
     }
 
-    /// Whether watches report a write before they deliver its value. They do in half of the runs in
-    /// which they do not deliver values at once.
+    /// Whether watches report a write before they deliver its value.
     pub(super) fn watches_tell_touches(&self) -> bool {
-        !self.watches_tell_values() && self.clock_rate / 4 % 2 == 0
+        !self.watches_tell_values() && self.options.one_in(2, "watches tell touches")
     }
 
-    /// Whether semaphores may mirror their queues. They may in three of four runs.
+    /// Whether semaphores may mirror their queues.
     pub(super) fn watches_keep_order(&self) -> bool {
-        self.clock_rate / 8 % 4 != 0
+        !self.options.one_in(4, "watches lose order")
     }
 
-    /// Turns crash detection on, and adds crashes. With `only_crashes`, removes all other faults.
-    pub(super) fn with_crash_detection(mut self, only_crashes: bool) -> Self {
-        (self.detects_crashes, self.only_crashes) = (true, only_crashes);
-        if only_crashes {
-            (self.faults, self.conditions, self.leave_one_broken) = (Vec::new(), Conditions::ideal(), false);
-            self.pause /= 8;
-        }
-        self.faults.push((FaultKind::Crash, 3));
-        self
+    pub(super) fn has(&self, kind: FaultKind) -> bool {
+        self.faults.iter().any(|(other, _)| *other == kind)
     }
 
-    /// Removes all faults from the plan if it was drawn as `fault_free`.
-    pub(super) fn without_faults_if_chosen(mut self) -> Self {
-        if self.fault_free {
-            self.faults.clear();
+    /// Removes the kinds of faults under which a workload cannot be judged.
+    pub(super) fn without(&mut self, kinds: &[FaultKind]) {
+        self.faults.retain(|(kind, _)| !kinds.contains(kind));
+    }
+
+    /// Removes all other kinds of faults.
+    pub(super) fn only(&mut self, kinds: &[FaultKind]) {
+        self.faults.retain(|(kind, _)| kinds.contains(kind));
+    }
+
+    /// Removes all faults. Messages still take their time.
+    pub(super) fn without_faults(&mut self) {
+        self.fault_free = true;
+        self.faults.clear();
+        self.conditions = Conditions { fast_max: self.conditions.fast_max, ..Conditions::ideal() };
+        self.assignor_crash = None;
+        self.leave_one_broken = false;
+    }
+
+    /// Removes all faults in some runs, for the rules that hold only then.
+    pub(super) fn maybe_without_faults(&mut self) {
+        if self.options.one_in(10, "no faults") {
+            self.without_faults();
             self.conditions = Conditions::ideal();
-            self.assignor_crash = None;
-            self.leave_one_broken = false;
         }
-        self
     }
 }

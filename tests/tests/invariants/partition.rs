@@ -2,7 +2,7 @@
 
 use crate::{Table, judge};
 
-pub(crate) const TABLES: &[&Table] = &[&P1, &P2, &P3, &P4, &P5, &P6, &P7];
+pub(crate) const TABLES: &[&Table] = &[&PT1, &PT2, &PT3, &PT4, &PT5, &PT6, &PT7];
 
 /// Two members own two of four partitions each, and then `rest` happens.
 macro_rules! two {
@@ -36,11 +36,11 @@ macro_rules! gone {
 
 #[test]
 fn p1_one_owner() {
-    judge(&P1);
+    judge(&PT1);
 }
 
-const P1: Table = Table {
-    id: "P1",
+const PT1: Table = Table {
+    id: "PT1",
     good: &[
         ("nobody owns it", "10 a seek 1; 20 a quit 1"),
         ("one after the other", "10 a own 1 5 20; 30 b own 1 6 40"),
@@ -158,11 +158,11 @@ const P1: Table = Table {
 
 #[test]
 fn p2_every_partition_is_owned() {
-    judge(&P2);
+    judge(&PT2);
 }
 
-const P2: Table = Table {
-    id: "P2",
+const PT2: Table = Table {
+    id: "PT2",
     good: &[
         ("nobody wants it", "1 n calm; 9000 n idle"),
         ("assigned within the bound", "1 n calm; 10 a seek 1; 5000 a gets 1 5; 9900 n idle"),
@@ -209,11 +209,11 @@ const P2: Table = Table {
 
 #[test]
 fn p3_given_up_for_good() {
-    judge(&P3);
+    judge(&PT3);
 }
 
-const P3: Table = Table {
-    id: "P3",
+const PT3: Table = Table {
+    id: "PT3",
     good: &[
         ("given up", "10 a own 1 5 20; 900 n idle"),
         ("given up without an answer", "10 a seek 1; 10 a gets 1 5; 20 a end 1 released; 900 n idle"),
@@ -347,11 +347,11 @@ const P3: Table = Table {
 
 #[test]
 fn p4_balanced() {
-    judge(&P4);
+    judge(&PT4);
 }
 
-const P4: Table = Table {
-    id: "P4",
+const PT4: Table = Table {
+    id: "PT4",
     good: &[
         (
             "one each",
@@ -466,11 +466,11 @@ const P4: Table = Table {
 
 #[test]
 fn p5_moves_are_few() {
-    judge(&P5);
+    judge(&PT5);
 }
 
-const P5: Table = Table {
-    id: "P5",
+const PT5: Table = Table {
+    id: "PT5",
     good: &[
         ("nobody comes", two!("9000 n idle")),
         (
@@ -635,11 +635,11 @@ const P5: Table = Table {
 
 #[test]
 fn p6_nothing_moves_for_nothing() {
-    judge(&P6);
+    judge(&PT6);
 }
 
-const P6: Table = Table {
-    id: "P6",
+const PT6: Table = Table {
+    id: "PT6",
     good: &[
         ("kept", "1 n calm; 10 a seek 1; 11 a gets 1 5; 30000 n idle"),
         (
@@ -723,11 +723,11 @@ const P6: Table = Table {
 
 #[test]
 fn p7_only_the_elected_assigns() {
-    judge(&P7);
+    judge(&PT7);
 }
 
-const P7: Table = Table {
-    id: "P7",
+const PT7: Table = Table {
+    id: "PT7",
     good: &[
         ("nobody assigns", "9 n idle"),
         ("one step", "10 s step x x 5"),

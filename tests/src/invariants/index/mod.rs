@@ -86,6 +86,7 @@ impl<'a> Index<'a> {
             Event::Fault { .. } | Event::Healed { .. } | Event::Phase { .. } => {
                 self.cluster.disturbance(mark, &record.event)
             }
+            Event::Judged { .. } => Ok(()),
             _ => {
                 let process = self.cluster.process(record);
                 self.add_of(mark, process, &record.event)

@@ -1,4 +1,4 @@
-//! Exempts a holder from the checks ("excuses" it) if an administrator revoked its grant.
+//! Exempts a holder from the invariants of the history ("excuses" it) if an administrator revoked its grant.
 //!
 //! An administrator can end a session or delete an entry while its holder still considers the grant
 //! valid. Another process may then receive the same grant, and only the fencing token protects the
@@ -13,7 +13,7 @@ use std::sync::Arc;
 use ha_core::Grant;
 use ha_core::spi::SessionId;
 
-use super::{Open, Recorder, State};
+use super::{DELETIONS_ARE_NOTICED, Open, Recorder, State};
 use crate::history::{EndReason, Event, Recipe, Target};
 use crate::sim::world::cluster::{Process, nanos};
 use crate::sim::world::store::client::REPLY_TIMEOUT;
@@ -124,7 +124,7 @@ impl Recorder {
             drop(state);
             if !is_excused && grant.is_valid() {
                 recorder.violation(format!(
-                    "unheard: {} has held a lock since {granted}, though its queue entry was deleted \
+                    "{DELETIONS_ARE_NOTICED}: {} has held a lock since {granted}, though its queue entry was deleted \
                      at {deleted}",
                     process.name
                 ));
@@ -179,7 +179,7 @@ impl Recorder {
                 };
                 if !has_fault && !is_back && grants.iter().any(Grant::is_valid) {
                     recorder.violation(format!(
-                        "unheard: {name} still holds partitions or claims that an administrator took \
+                        "{DELETIONS_ARE_NOTICED}: {name} still holds partitions or claims that an administrator took \
                          away at {deleted}"
                     ));
                 }

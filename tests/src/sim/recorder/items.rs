@@ -4,14 +4,16 @@
 //! This file decodes the stored format itself. An item refers to the list that was created with it.
 //! The item is claimed while a list of claims records that it was taken from that list.
 
+use super::{ITEMS_DECODE, NO_ITEM_STARVES, SUCCESSORS_EXIST, TALLIES_ADD_UP};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
 
 use super::overtaking::{Overtaking, Waiting};
 use crate::history::Stage;
 use crate::sim::counters::Counter;
+use crate::sim::exceptions::Exception;
 use crate::sim::world::cluster::{Cluster, NAMESPACE, nanos};
 use crate::sim::world::node::EPOCH;
 use crate::sim::world::store::server::CommitObserver;
@@ -83,13 +85,13 @@ impl Items {
     }
 }
 
-/// Observes the commits of the store. The reference is weak, because the cluster owns the store.
+/// Observes the commits of the store.
 #[derive(Debug)]
-struct ItemObserver(Weak<Cluster>);
+struct ItemObserver(Arc<Cluster>);
 
 impl CommitObserver for ItemObserver {
     fn committed(&self, session: &SessionId, operations: &[Operation], revision: Revision) {
-        let Some(cluster) = self.0.upgrade() else { return };
+        let cluster = &self.0;
         let of_items =
             |operation: &&Operation| Some(operation.key().collection()) == cluster.items.items.as_ref();
         for operation in operations {
@@ -114,9 +116,9 @@ impl CommitObserver for ItemObserver {
             };
             match item_in(value) {
                 Some((stage, list)) => cluster.filed(id, Some(session), stage, list, revision),
-                None => cluster
-                    .recorder
-                    .violation(format!("item {id:?} has a value that the recorder cannot decode")),
+                None => {
+                    cluster.recorder.violation(format!("{ITEMS_DECODE}: item {id:?} has the value {value:?}"))
+                }
             }
         }
         for operation in operations.iter().filter(of_items) {
@@ -130,7 +132,7 @@ impl CommitObserver for ItemObserver {
 impl Cluster {
     /// Records the changes of items from now on.
     pub(crate) fn watch_items(self: &Arc<Self>) {
-        self.server.watch_commits(ItemObserver(Arc::downgrade(self)));
+        self.server.watch_commits(ItemObserver(Arc::clone(self)));
     }
 
     fn filed(&self, id: &str, session: Option<&SessionId>, stage: Stage, list: String, since: Revision) {
@@ -151,7 +153,7 @@ impl Cluster {
         self.counters.add(Counter::Succeeded);
         for next in next.iter().filter(|next| !self.items.known().contains_key(&format!("{SET}/{next}"))) {
             self.recorder
-                .violation(format!("successors: item {id} was completed without adding item {next}"));
+                .violation(format!("{SUCCESSORS_EXIST}: item {id} was completed without adding item {next}"));
         }
     }
 
@@ -184,8 +186,9 @@ impl Cluster {
         let mut overtaking = self.items.overtaking.lock().unwrap_or_else(PoisonError::into_inner);
         let (by_store, now) = (self.plan.takes(), self.world.now());
         if let Some(list) = overtaking.count(session.as_str(), by_store, now, taken, waiting.into_iter()) {
-            self.recorder
-                .violation(format!("starved: {session} keeps claiming items that come after {list}"));
+            self.recorder.violation(format!(
+                "{NO_ITEM_STARVES}: {session} keeps claiming items that come after {list}"
+            ));
         }
     }
 
@@ -209,15 +212,10 @@ impl Cluster {
         });
     }
 
-    fn of_work(&self, part: &[&str]) -> Vec<Entry> {
-        let collection = Collection::parse(part);
-        collection.map_or_else(|_| Vec::new(), |of| self.server.memory().entries(NAMESPACE, &of))
-    }
-
     /// Reads the state of every item from the store.
     fn items_there(&self) -> BTreeMap<String, Known> {
         let mut claims = BTreeMap::new();
-        for entry in self.of_work(CLAIMS) {
+        for entry in self.stored(CLAIMS) {
             claims.extend(claims_in(entry.value()).into_iter().map(|claim| (claim, entry.created())));
         }
         let known = |entry: Entry| {
@@ -230,7 +228,7 @@ impl Cluster {
             };
             Some((id, Known { since, stage, list }))
         };
-        self.of_work(ITEMS).into_iter().filter_map(known).collect()
+        self.stored(ITEMS).into_iter().filter_map(known).collect()
     }
 
     /// Records the differences after a rollback, a loss or an administrator changed the store.
@@ -265,6 +263,7 @@ impl Cluster {
         let late = self.recorder.start()
             + nanos(self.plan.safety + self.plan.conditions.slow_max + self.plan.ttl * 4);
         self.recorder.excuse_up_to(&process, upto, late);
+        self.exceptions.add_up_to(Exception::OwnerDeleted(process.node), upto);
     }
 
     /// Checks that the tallies of the workers add up to the number of items in each state. Skipped
@@ -274,7 +273,7 @@ impl Cluster {
             return;
         }
         let mut sum = [0; 4];
-        for tally in self.of_work(TALLIES).iter().filter_map(|entry| tally_in(entry.value())) {
+        for tally in self.stored(TALLIES).iter().filter_map(|entry| tally_in(entry.value())) {
             sum.iter_mut().zip(tally).for_each(|(sum, by)| *sum += by);
         }
         let mut there = [0; 4];
@@ -287,11 +286,7 @@ impl Cluster {
             };
             there[position] += 1;
         }
-        if sum != there {
-            let what = "numbers: the numbers of ready, claimed, done and dead items are";
-            self.recorder
-                .violation(format!("{what} {there:?}, but the tallies of the workers add up to {sum:?}"));
-        }
+        self.require(sum == there, format_args!("{TALLIES_ADD_UP}: they give {sum:?} for {there:?}"));
     }
 }
 

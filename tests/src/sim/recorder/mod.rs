@@ -4,11 +4,10 @@
 //! fenced resource. It sees every grant from outside, so it can record a deadline even while the
 //! holder is frozen.
 //!
-//! `events` and `requests` record what a process sees. `items` and `steps` record what the store
+//! `requests` records what a process sees. `items` and `steps` record what the store
 //! commits for work-sets and partitions. `excuses` handles grants that an administrator revoked,
 //! and `overtaking` checks that no item starves.
 
-pub(super) mod events;
 mod excuses;
 pub(super) mod items;
 mod overtaking;
@@ -22,12 +21,29 @@ use ha_core::spi::{Revision, SessionId};
 use ha_core::{Grant, LossReason, Standing, Token};
 
 use super::counters::{Counter, Counters};
+use super::rules::rules;
 use super::world::cluster::Process;
 use super::world::executor::{NodeId, World};
 use crate::history::{
     Answer, Change, EndReason, Event, History, Key, Phase, Recipe, Record, Settlement, Sight, Stage, Target,
     Verdict,
 };
+
+rules! {
+    /// A holder stops soon after an administrator has deleted what its grant rests on (R9).
+    A9 DELETIONS_ARE_NOTICED: Alone,
+    /// Partitions are deleted only without an assignor and without members (G290).
+    PT8 ONLY_UNUSED_ARE_DELETED: OneStore,
+    /// Each item that is written can be decoded.
+    W9 ITEMS_DECODE: OneStore,
+    /// All successors of an item exist at the commit that completes it.
+    W10 SUCCESSORS_EXIST: OneStore,
+    /// No session keeps claiming items that come after one that is due. A delayed item counts as
+    /// due a second later, because a worker with failures leaves it to the others.
+    W11 NO_ITEM_STARVES: Alone,
+    /// In the end, the tallies of the workers add up to the number of items in each state.
+    W12 TALLIES_ADD_UP: OneStore,
+}
 
 /// Collects the history of one run, and the violations that a history cannot express.
 #[derive(Debug)]
@@ -225,7 +241,7 @@ impl Recorder {
         self.push(&mut state, "store", 1, Event::Discontinuity { generation });
     }
 
-    /// Fails the run with this message. The text before its first colon identifies the check.
+    /// Fails the run with this message. It begins with the rule that is broken.
     pub(crate) fn violation(&self, what: String) {
         self.state().violations.push(what);
     }
@@ -256,8 +272,6 @@ impl Recorder {
         self.end_invalid_grants();
         let number = self.number();
         let token = held.token().as_u64();
-        self.world.note(token ^ number << 32);
-        self.counters.add(Counter::Granted);
         let mut state = self.state();
         let is_revoked = is_revoked_with_its_owner(recipe) && state.is_revoked(process, token);
         if is_revoked || state.is_excused(process, name, token, self.world.now()) {
@@ -417,11 +431,6 @@ impl Recorder {
         self.record(process, Event::Observed { observer, name: name.to_owned(), sight });
     }
 
-    /// Returns a new number for an observer or a watcher.
-    pub(crate) fn observer(&self) -> u64 {
-        self.number()
-    }
-
     pub(crate) fn session(&self, process: &Process, session: &str, ttl: u64) {
         self.record(process, Event::SessionOpened { session: session.to_owned(), ttl });
     }
@@ -429,9 +438,9 @@ impl Recorder {
     // The end of the run
 
     /// Records an entry that is still in the store at the end.
-    pub(crate) fn leftover(&self, key: Key, owner: Option<String>) {
-        let owner_alive = owner.is_some();
-        self.push(&mut self.state(), "store", 1, Event::Leftover { key, owner, owner_alive });
+    pub(crate) fn leftover(&self, key: Key, owner: &SessionId) {
+        let event = Event::Leftover { key, owner: Some(owner.to_string()), owner_alive: true };
+        self.push(&mut self.state(), "store", 1, event);
     }
 
     /// Returns the history, and the violations that were reported during the run.

@@ -3,15 +3,17 @@
 //! In some runs this crashes the assignor right after a step. It also determines which owner loses
 //! its partitions when an administrator deletes an entry, and checks deletions of all partitions.
 
+use super::ONLY_UNUSED_ARE_DELETED;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
 
 use crate::history::Event;
 use crate::sim::counters::Counter;
-use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, nanos};
+use crate::sim::exceptions::Exception;
+use crate::sim::world::cluster::{Cluster, Process, nanos};
 use crate::sim::world::store::server::CommitObserver;
 
 /// The group whose partitions are assigned.
@@ -81,22 +83,20 @@ impl Steps {
     }
 }
 
-/// Observes the commits of the store. The reference is weak, because the cluster owns the store.
+/// Observes the commits of the store.
 #[derive(Debug)]
-struct StepObserver(Weak<Cluster>);
+struct StepObserver(Arc<Cluster>);
 
 impl CommitObserver for StepObserver {
     fn committed(&self, session: &SessionId, operations: &[Operation], _: Revision) {
-        if let Some(cluster) = self.0.upgrade() {
-            cluster.committed(session, operations);
-        }
+        self.0.committed(session, operations);
     }
 }
 
 impl Cluster {
     /// Records the steps of assignors from now on.
     pub(crate) fn watch_steps(self: &Arc<Self>) {
-        self.server.watch_commits(StepObserver(Arc::downgrade(self)));
+        self.server.watch_commits(StepObserver(Arc::clone(self)));
     }
 
     fn committed(self: &Arc<Self>, session: &SessionId, operations: &[Operation]) {
@@ -130,12 +130,12 @@ impl Cluster {
     /// Checks that an operator has deleted nothing that is in use.
     fn judge_deletion(&self, operations: &[Operation], assignor: Option<&str>) {
         if let Some(assignor) = assignor {
-            self.recorder.violation(format!("partitions were deleted while {assignor:?} assigned (G290)"));
+            self.recorder.violation(format!("{ONLY_UNUSED_ARE_DELETED}: {assignor:?} has assigned"));
         }
         for entry in self.stored(MEMBERS).into_iter().chain(self.stored(ACKS)) {
             let member = entry.key().name();
             if operations.iter().any(|operation| operation.key().name() == member) {
-                self.recorder.violation(format!("the record of the member {member:?} was deleted (G290)"));
+                self.recorder.violation(format!("{ONLY_UNUSED_ARE_DELETED}: {member:?} was a member"));
             }
         }
     }
@@ -159,11 +159,6 @@ impl Cluster {
         self.counters.add(if assignor_crash.step == 1 { Counter::LastActFirst } else { Counter::LastAct });
         let span = self.world.draw(|random| random.between(1_000_000, 2 * nanos(self.plan.ttl)));
         self.crash(&process, Some(Duration::from_nanos(span)));
-    }
-
-    pub(crate) fn stored(&self, part: &[&str]) -> Vec<Entry> {
-        let collection = Collection::parse(part);
-        collection.map_or_else(|_| Vec::new(), |of| self.server.memory().entries(NAMESPACE, &of))
     }
 
     /// Excuses the member that loses its partitions because an administrator deleted this entry.
@@ -194,6 +189,7 @@ impl Cluster {
         let late = self.recorder.start()
             + nanos(self.plan.safety + self.plan.conditions.slow_max + self.plan.ttl * 4);
         self.recorder.excuse_up_to(&process, upto, late);
+        self.exceptions.add_up_to(Exception::OwnerDeleted(process.node), upto);
     }
 }
 

@@ -1,107 +1,113 @@
-//! The group workload: every node joins, updates its profile, leaves, joins again, and watches the
-//! members.
+//! Every node joins a group, updates its profile, leaves, joins again, and watches the members.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ha_core::ErrorKind;
+use async_trait::async_trait;
 use ha_core::group::{Change, Group, Member, Membership, Profile};
+use ha_core::{Coordinator, Error, ErrorKind};
 
-use super::cancel::{Cancel, run_or_drop};
 use crate::history::{Event, Shown};
+use crate::sim::cancel::{Cancel, run_or_drop};
 use crate::sim::counters::Counter;
-use crate::sim::recorder::events;
-use crate::sim::world::cluster::{Cluster, Process, Program, nanos};
+use crate::sim::focus::Focus;
+use crate::sim::node::{BRIEFLY, Node};
+use crate::sim::options::Options;
+use crate::sim::plan::Plan;
+use crate::sim::rules::rules;
+use crate::sim::workload::{Collections, Workload};
+use crate::sim::world::cluster::nanos;
 
-/// The name of the group.
-pub(crate) const NAME: &str = "fleet";
+rules! {
+    /// Only a member of the view leaves it (G126).
+    M8 CHANGES_FIT_THE_VIEW: Always,
+    /// A membership that was given up does not block a new join (R4).
+    M9 JOINS_START_OVER: Always,
+}
+
+const NAME: &str = "crew";
 /// How often a member checks whether its incarnation has changed.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The program of every node.
-#[must_use]
-pub(crate) fn program() -> Program {
-    Arc::new(|cluster, process| Box::pin(run(cluster, process)))
+struct Groups;
+
+pub(crate) fn new(_: &Options) -> Arc<dyn Workload> {
+    Arc::new(Groups)
 }
 
-async fn run(cluster: Arc<Cluster>, process: Process) {
-    let start = cluster.recorder.start();
-    let coordinator = cluster.connect(&process).await;
-    let group = match coordinator.group(NAME) {
-        Ok(group) => group,
-        Err(error) => {
-            cluster.recorder.violation(error.to_string());
-            return;
+#[async_trait]
+impl Workload for Groups {
+    fn shape(&self, plan: &mut Plan) {
+        Focus::draw("focus of the group", &[Focus::OverlappingUpdates], plan);
+    }
+
+    fn collections(&self) -> Collections {
+        &[&["group", NAME, "members"], &["group", NAME, "ids", "n0"]]
+    }
+
+    async fn serve(self: Arc<Self>, node: Node, coordinator: Coordinator) -> Result<(), Error> {
+        let node = node.with(coordinator.group(NAME)?);
+        node.spawn(node.clone().follow_changes());
+        node.spawn(node.clone().follow_views());
+        let mut presence = Presence { node, version: 0, incarnation: None };
+        loop {
+            presence.stay().await;
         }
-    };
-    events::follow(&cluster, &process, coordinator.events());
-    cluster.spawn(&process, follow_changes(Arc::clone(&cluster), process.clone(), group.clone()));
-    cluster.spawn(&process, follow_views(Arc::clone(&cluster), process.clone(), group.clone()));
-    let mut version = 0;
-    loop {
-        // Members stay at the end of the run, so that the views can be compared. Some stay from
-        // much earlier.
-        let forever = !cluster.goes_on(start) || cluster.world.draw(|random| random.chance(100));
-        stay(&cluster, &process, &group, &mut version, forever).await;
     }
 }
 
-/// Builds a view from the stream of changes, and records it after each change.
-async fn follow_changes(cluster: Arc<Cluster>, process: Process, group: Group) {
-    let watcher = cluster.recorder.observer();
-    let mut changes = group.changes();
-    let mut members: BTreeMap<String, Shown> = BTreeMap::new();
-    let mut number = 0;
-    while let Some(change) = changes.next().await {
-        let whole = matches!(change, Change::Resynced(_));
-        number += 1;
-        match change {
-            Change::Joined(member) | Change::Updated(member) | Change::Restarted { member, .. } => {
-                members.insert(member.node.clone(), shown(&member));
+impl Node<Group> {
+    fn record(&self, event: Event) {
+        self.recorder.event(&self.process, event);
+    }
+
+    /// Builds a view from the stream of changes, and records it after each change.
+    async fn follow_changes(self) {
+        let watcher = self.recorder.number();
+        let mut changes = self.own.changes();
+        let mut members: BTreeMap<String, Shown> = BTreeMap::new();
+        let mut number = 0;
+        while let Some(change) = changes.next().await {
+            let whole = matches!(change, Change::Resynced(_));
+            number += 1;
+            match change {
+                Change::Joined(member) | Change::Updated(member) | Change::Restarted { member, .. } => {
+                    members.insert(member.node.clone(), shown(&member));
+                }
+                Change::Left(member) if members.remove(&member.node).is_some() => {}
+                Change::Resynced(view) => {
+                    self.count_if(number > 1, Counter::Resynced);
+                    number = view.number();
+                    members = view.members().map(|member| (member.node.clone(), shown(member))).collect();
+                }
+                other => self.violation(format_args!("{CHANGES_FIT_THE_VIEW}: {other:?} does not")),
             }
-            Change::Left(member) => {
-                if members.remove(&member.node).is_none() {
-                    cluster
-                        .recorder
-                        .violation(format!("{} left the group, but was not in the view", member.node));
+            self.viewed(watcher, number, whole, members.values().cloned().collect());
+        }
+    }
+
+    /// Records each newer view in full. Some waits are cancelled and started again.
+    async fn follow_views(self) {
+        let watcher = self.recorder.number();
+        let mut last = 0;
+        loop {
+            let cancel = self.world.draw(|random| Cancel::draw(random, 300, Duration::from_secs(2)));
+            match run_or_drop(&self, cancel, self.own.wait_until(move |view| view.number() > last)).await {
+                None => {}
+                Some(Err(_closed)) => return,
+                Some(Ok(view)) => {
+                    last = view.number();
+                    self.viewed(watcher, last, true, view.members().map(shown).collect());
                 }
             }
-            Change::Resynced(view) => {
-                if number > 1 {
-                    cluster.counters.add(Counter::Resynced);
-                }
-                number = view.number();
-                members = view.members().map(|member| (member.node.clone(), shown(member))).collect();
-            }
-            other => cluster.recorder.violation(format!("an unknown change: {other:?}")),
-        }
-        viewed(&cluster, &process, watcher, number, whole, members.values().cloned().collect());
-    }
-}
-
-/// Records each newer view in full. Some waits are cancelled and started again.
-async fn follow_views(cluster: Arc<Cluster>, process: Process, group: Group) {
-    let watcher = cluster.recorder.observer();
-    let mut last = 0;
-    loop {
-        let cancel = cluster.world.draw(|random| Cancel::draw(random, 300, Duration::from_secs(2)));
-        match run_or_drop(&cluster, cancel, group.wait_until(move |view| view.number() > last)).await {
-            None => {}
-            Some(Err(_closed)) => return,
-            Some(Ok(view)) => {
-                last = view.number();
-                viewed(&cluster, &process, watcher, last, true, view.members().map(shown).collect());
-            }
         }
     }
-}
 
-fn viewed(cluster: &Cluster, process: &Process, watcher: u64, number: u64, whole: bool, members: Vec<Shown>) {
-    for shown in &members {
-        cluster.world.note(shown.incarnation ^ shown.version << 32);
+    fn viewed(&self, watcher: u64, number: u64, whole: bool, members: Vec<Shown>) {
+        members.iter().for_each(|shown| self.world.note(shown.incarnation ^ shown.version << 32));
+        self.record(Event::Viewed { watcher, group: NAME.into(), number, whole, members });
     }
-    cluster.recorder.event(process, Event::Viewed { watcher, group: NAME.into(), number, whole, members });
 }
 
 /// Converts a member for the history. Its state holds its process and the version of its profile.
@@ -111,107 +117,82 @@ fn shown(member: &Member) -> Shown {
     Shown::new(&member.node, number(process), member.incarnation.as_u64(), number(version))
 }
 
-fn state(process: &Process, version: u64) -> String {
-    format!("{}:{version}", process.incarnation)
+/// A process that comes and goes, and records each new incarnation of itself.
+struct Presence {
+    node: Node<Group>,
+    version: u64,
+    incarnation: Option<u64>,
 }
 
-/// Joins once, stays for a while, and leaves. With `forever`, the member never leaves.
-async fn stay(cluster: &Arc<Cluster>, process: &Process, group: &Group, version: &mut u64, forever: bool) {
-    let group_name = || NAME.to_owned();
-    let (think, cancel, updates) = cluster.world.draw(|random| {
-        let per_mille = if forever { 0 } else { cluster.plan.drop_calls };
-        let longest = Duration::from_secs(4);
-        (random.between(1, 800), Cancel::draw(random, per_mille, longest), random.between(0, 10))
-    });
-    cluster.world.sleep(Duration::from_millis(think)).await;
-    *version += 1;
-    cluster.recorder.event(process, Event::Joining { group: group_name() });
-    let profile = Profile::new().state(state(process, *version));
-    let joined = run_or_drop(cluster, cancel, group.join(profile)).await;
-    let Some(Ok(membership)) = joined else {
-        if let Some(Err(error)) = joined {
-            cluster.counters.add(Counter::Failed);
-            if error.kind() == ErrorKind::InvalidInput {
-                cluster
-                    .recorder
-                    .violation(format!("a membership that was given up blocks a new join: {error}"));
+impl Presence {
+    fn next_state(&mut self) -> String {
+        self.version += 1;
+        format!("{}:{}", self.node.process.incarnation, self.version)
+    }
+
+    /// Joins once, stays for a while, and leaves.
+    async fn stay(&mut self) {
+        let node = self.node.clone();
+        // Members stay at the end of the run, so that the views can be compared. Some stay from
+        // much earlier.
+        let forever = !node.goes_on_after(800).await || node.chance(100);
+        let cancel = if forever { Cancel::Never } else { node.draw_cancel(Duration::from_secs(4)) };
+        node.record(Event::Joining { group: NAME.into() });
+        let joined = run_or_drop(&node, cancel, node.own.join(Profile::new().state(self.next_state()))).await;
+        let Some(Ok(membership)) = joined else {
+            if let Some(Err(error)) = joined {
+                node.require(
+                    error.kind() != ErrorKind::InvalidInput,
+                    format_args!("{JOINS_START_OVER}: {error}"),
+                );
             }
-        }
-        cluster.recorder.event(process, Event::Leaving { group: group_name() });
-        return;
-    };
-    cluster.counters.add(Counter::Joined);
-    let mut member = Present { cluster, process, membership, known: None };
-    member.notice();
-    let acts = if forever { u64::MAX } else { updates };
-    for act in 0..acts {
-        // A permanent member stops updating at some point, so that watchers must see its last
-        // version.
-        if !forever || act < updates {
+            return node.record(Event::Leaving { group: NAME.into() });
+        };
+        node.counters.add(Counter::Joined);
+        self.incarnation = None;
+        self.notice(&membership);
+        for _ in 0..node.below(11) {
             // Several updates in a row, some of which are cancelled.
-            for _ in 0..cluster.world.draw(|random| random.between(1, 3)) {
-                member.update(version).await;
+            for _ in 0..=node.below(3) {
+                self.update(&membership).await;
             }
+            self.spend(&membership, node.pause()).await;
         }
-        member.spend(cluster.pause()).await;
-    }
-    member.leave().await;
-}
-
-/// A member that records each new incarnation of itself.
-struct Present<'a> {
-    cluster: &'a Arc<Cluster>,
-    process: &'a Process,
-    membership: Membership,
-    known: Option<u64>,
-}
-
-impl Present<'_> {
-    fn notice(&mut self) {
-        let Some(incarnation) = self.membership.incarnation().map(|token| token.as_u64()) else { return };
-        if let Some(known) = self.known.replace(incarnation) {
-            if known == incarnation {
-                return;
-            }
-            self.cluster.counters.add(Counter::Rejoined);
+        if forever {
+            // It stops updating, so that watchers must see its last version.
+            self.spend(&membership, Duration::MAX).await;
         }
-        self.cluster.recorder.event(self.process, Event::Joined { group: NAME.into(), incarnation });
+        node.record(Event::Leaving { group: NAME.into() });
+        if node.chance(700) && node.maybe_drop(BRIEFLY, membership.leave()).await.is_some() {
+            node.record(Event::Left { group: NAME.into() });
+        }
     }
 
-    async fn spend(&mut self, span: Duration) {
-        let end = self.cluster.world.now() + nanos(span);
-        while self.cluster.world.now() < end {
-            self.cluster.world.sleep(POLL_INTERVAL).await;
-            self.notice();
+    fn notice(&mut self, membership: &Membership) {
+        let Some(incarnation) = membership.incarnation().map(|token| token.as_u64()) else { return };
+        let known = self.incarnation.replace(incarnation);
+        if known != Some(incarnation) {
+            self.node.count_if(known.is_some(), Counter::Rejoined);
+            self.node.record(Event::Joined { group: NAME.into(), incarnation });
+        }
+    }
+
+    async fn spend(&mut self, membership: &Membership, span: Duration) {
+        let end = self.node.world.now() + nanos(span);
+        while self.node.world.now() < end {
+            self.node.sleep(POLL_INTERVAL).await;
+            self.notice(membership);
         }
     }
 
     /// Updates the profile. The update takes effect even if the call is cancelled.
-    async fn update(&mut self, version: &mut u64) {
-        *version += 1;
-        let cancel = self
-            .cluster
-            .world
-            .draw(|random| Cancel::draw(random, self.cluster.plan.drop_calls, Duration::from_millis(500)));
-        let state = state(self.process, *version);
-        if let Some(Ok(())) = run_or_drop(self.cluster, cancel, self.membership.set_state(&state)).await {
-            self.cluster
-                .recorder
-                .event(self.process, Event::Updated { group: NAME.into(), version: *version });
+    async fn update(&mut self, membership: &Membership) {
+        let state = self.next_state();
+        if let Some(Ok(())) =
+            self.node.maybe_drop(Duration::from_millis(500), membership.set_state(&state)).await
+        {
+            self.node.record(Event::Updated { group: NAME.into(), version: self.version });
         }
-        self.notice();
-    }
-
-    async fn leave(self) {
-        let (polite, cancel) = self.cluster.world.draw(|random| {
-            (
-                random.chance(700),
-                Cancel::draw(random, self.cluster.plan.drop_calls, Duration::from_millis(50)),
-            )
-        });
-        self.cluster.recorder.event(self.process, Event::Leaving { group: NAME.into() });
-        if polite && run_or_drop(self.cluster, cancel, self.membership.leave()).await.is_some() {
-            self.cluster.recorder.event(self.process, Event::Left { group: NAME.into() });
-        }
+        self.notice(membership);
     }
 }

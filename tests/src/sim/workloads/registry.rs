@@ -1,18 +1,14 @@
-//! The registry workload: every node publishes entries, changes them, and watches those of all nodes.
+//! Every node publishes entries, changes them, and watches those of all nodes.
 //!
 //! A process first publishes the keys `first/…` in one call, and later adds the keys `later/…`. It
 //! updates both kinds, but never withdraws them. The keys `brief/…` come and go. Some values are so
 //! large that the node has to repack its pages.
-//!
-//! | id | invariant | guarantee |
-//! |---|---|---|
-//! | I1 | a watcher has all `first/` entries of a process or none, and loses a lasting entry only with all others | G410, G411 |
-//! | I2 | a watcher never gets an older value, unless the store has lost commits | G409 |
-//! | I3 | once a call has returned, a listing shows its change | G408 |
-//! | I4 | at the end, each view is current and has the latest entries of the living nodes | G409, G411 |
-//! | I5 | at the end, the store has one publication of each node | G411 |
-//! | I6 | without faults, a watcher never loses a lasting entry | G409 |
 
+use crate::sim::node::Node;
+use crate::sim::options::Options;
+use crate::sim::workload::{Collections, Workload};
+use async_trait::async_trait;
+use ha_core::{Coordinator, Error};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -20,14 +16,30 @@ use std::time::Duration;
 use futures_util::future::join;
 use ha_core::registry::{Change, Entry, Registry};
 
-use super::cancel::{Cancel, run_or_drop};
-use crate::sim::plan::FaultKind;
-use crate::sim::recorder::events;
-use crate::sim::world::cluster::{Cluster, NAMESPACE, Process, Program, nanos};
+use crate::sim::plan::{FaultKind, Plan};
+use crate::sim::rules::rules;
+use crate::sim::world::cluster::{NAMESPACE, Process, nanos};
+
+rules! {
+    /// A watcher has all `first/` entries of a process or none, and loses a lasting entry only with
+    /// all others (G410, G411).
+    I1 PUBLICATIONS_ARE_WHOLE: OneStore,
+    /// A watcher never gets an older value, unless the store has lost commits (G409).
+    I2 VALUES_DO_NOT_GO_BACK: OneStore,
+    /// Once a call has returned, a listing shows its change (G408).
+    I3 LISTINGS_SHOW_CALLS: OneStore,
+    /// At the end, each view is current and has the latest entries of the living nodes (G409,
+    /// G411).
+    I4 VIEWS_END_CURRENT: Alone,
+    /// At the end, the store has one publication of each node (G411).
+    I5 OLD_PAGES_GO: Alone,
+    /// Without faults, a watcher never loses a lasting entry (G409).
+    I6 ENTRIES_LAST: Alone,
+}
 
 const NAME: &str = "services";
 /// The collection of the registry.
-pub(crate) const PAGES: &[&str] = &["registry", NAME];
+const PAGES: &[&str] = &["registry", NAME];
 /// How many keys of each kind a process has.
 const KEYS: u64 = 6;
 /// The usual size of a value. Three fit on a page.
@@ -73,53 +85,51 @@ impl Truth {
     }
 }
 
-/// The program of every node.
-#[must_use]
-pub(crate) fn program() -> Program {
-    let truth = Arc::new(Truth::default());
-    Arc::new(move |cluster, process| Box::pin(run(cluster, process, Arc::clone(&truth))))
+pub(crate) fn new(_: &Options) -> Arc<dyn Workload> {
+    Arc::new(Truth::default())
 }
 
-async fn run(cluster: Arc<Cluster>, process: Process, truth: Arc<Truth>) {
-    let coordinator = cluster.connect(&process).await;
-    let registry = match coordinator.registry(NAME) {
-        Ok(registry) => registry,
-        Err(error) => return cluster.recorder.violation(error.to_string()),
-    };
-    events::follow(&cluster, &process, coordinator.events());
-    let node = Arc::new(Node { cluster, process, truth, registry });
-    node.cluster.spawn(&node.process, Arc::clone(&node).watch());
-    node.cluster.spawn(&node.process, Arc::clone(&node).check_the_end());
-    node.publish().await;
+#[async_trait]
+impl Workload for Truth {
+    fn shape(&self, plan: &mut Plan) {
+        plan.maybe_without_faults();
+    }
+
+    fn collections(&self) -> Collections {
+        &[PAGES]
+    }
+
+    async fn serve(self: Arc<Self>, node: Node, coordinator: Coordinator) -> Result<(), Error> {
+        let node = node.with(Publisher { truth: self, registry: coordinator.registry(NAME)? });
+        node.spawn(node.clone().watch());
+        node.spawn(node.clone().check_the_end());
+        node.publish().await;
+        Ok(())
+    }
 }
 
-struct Node {
-    cluster: Arc<Cluster>,
-    process: Process,
+#[derive(Clone)]
+struct Publisher {
     truth: Arc<Truth>,
     registry: Registry,
 }
 
-impl Node {
+impl Node<Publisher> {
     async fn publish(&self) {
-        let cluster = &self.cluster;
         let first = self.version(0);
         let keys = || (0..KEYS).map(|n| format!("first/{n}"));
-        self.truth.change(&self.process, |entries| entries.extend(keys().map(|key| (key, first))));
-        if self.registry.publish_all(keys().map(|key| (key, first.value(VALUE_BYTES)))).await.is_err() {
+        self.own.truth.change(&self.process, |entries| entries.extend(keys().map(|key| (key, first))));
+        if self.own.registry.publish_all(keys().map(|key| (key, first.value(VALUE_BYTES)))).await.is_err() {
             return;
         }
         // A node that stops early has to keep its entries right without the help of a later write.
-        let steps = cluster.world.draw(|random| if random.chance(500) { random.below(30) } else { 150 });
+        let steps = if self.chance(500) { self.below(30) } else { 150 };
         for step in 1..=steps {
-            if !cluster.goes_on(cluster.recorder.start()) {
+            if !self.goes_on() {
                 return;
             }
-            cluster.world.sleep(cluster.pause()).await;
-            let key = cluster.world.draw(|random| {
-                let kind = ["first", "later", "brief"][usize::try_from(random.below(3)).unwrap_or(0)];
-                format!("{kind}/{}", random.below(KEYS))
-            });
+            self.sleep(self.pause()).await;
+            let key = format!("{}/{}", self.one_of(&["first", "later", "brief"]), self.below(KEYS));
             if self.change(&key, step * 2).await {
                 self.check_listing(&key).await;
             }
@@ -128,47 +138,48 @@ impl Node {
 
     /// Changes `key` twice at once, or withdraws it. Returns whether the calls have succeeded.
     async fn change(&self, key: &str, number: u64) -> bool {
-        let cluster = &self.cluster;
-        let longest = Duration::from_millis(500);
-        let cancel = cluster.world.draw(|random| Cancel::draw(random, cluster.plan.drop_calls, longest));
-        let withdraws = key.starts_with("brief/") && cluster.world.draw(|random| random.chance(600));
-        let is_large = cluster.world.draw(|random| random.chance(400));
+        let withdraws = key.starts_with("brief/") && self.chance(600);
+        let is_large = self.chance(400);
         let bytes = if is_large { 16_000 } else { VALUE_BYTES };
         // A future that is dropped before its first poll changes neither the truth nor the registry.
         let calls = async {
             if withdraws {
-                self.truth.change(&self.process, |entries| _ = entries.remove(key));
-                return self.registry.withdraw(key).await;
+                self.own.truth.change(&self.process, |entries| _ = entries.remove(key));
+                return self.own.registry.withdraw(key).await;
             }
-            self.truth.change(&self.process, |entries| _ = entries.insert(key.into(), self.version(number)));
-            let publish = |number| self.registry.publish(key, self.version(number).value(bytes));
+            self.own
+                .truth
+                .change(&self.process, |entries| _ = entries.insert(key.into(), self.version(number)));
+            let publish = |number| self.own.registry.publish(key, self.version(number).value(bytes));
             let (earlier, later) = join(publish(number - 1), publish(number)).await;
             earlier.and(later)
         };
-        matches!(run_or_drop(cluster, cancel, calls).await, Some(Ok(())))
+        matches!(self.maybe_drop(Duration::from_millis(500), calls).await, Some(Ok(())))
     }
 
     /// Checks I3.
     async fn check_listing(&self, key: &str) {
-        let Ok(mut listed) = self.registry.list("").await else { return };
+        let Ok(mut listed) = self.own.registry.list("").await else { return };
         listed.retain(|it| {
             it.node() == self.process.name && Version::of(it).process == self.process.incarnation
         });
         let shown = listed.iter().find(|entry| entry.key() == key).map(Version::of);
-        let wanted = self.truth.of(&self.process).get(key).copied();
+        let wanted = self.own.truth.of(&self.process).get(key).copied();
         // The session may have ended since the call.
         if shown != wanted && !listed.is_empty() && !self.has_lost_commits() {
-            self.report(&format!("I3: a listing has {shown:?} of {key}, after a call for {wanted:?}"));
+            self.report(&format!(
+                "{LISTINGS_SHOW_CALLS}: a listing has {shown:?} of {key}, after a call for {wanted:?}"
+            ));
         }
     }
 
-    async fn watch(self: Arc<Self>) {
-        let mut watch = self.registry.watch("");
+    async fn watch(self) {
+        let mut watch = self.own.registry.watch("");
         let mut nodes: BTreeMap<String, Entries> = BTreeMap::new();
         while let Some(change) = watch.next().await {
             self.check_change(&change, &mut nodes);
-            if self.cluster.world.draw(|random| random.chance(50)) {
-                self.cluster.world.sleep(self.cluster.pause()).await;
+            if self.chance(50) {
+                self.sleep(self.pause()).await;
             }
         }
     }
@@ -177,12 +188,16 @@ impl Node {
     fn check_change(&self, change: &Change, nodes: &mut BTreeMap<String, Entries>) {
         for entry in &change.published {
             let new = Version::of(entry);
-            self.cluster.world.note(new.number);
+            self.world.note(new.number);
             let old = nodes.entry(entry.node().into()).or_default().insert(entry.key().into(), new);
             if old.is_some_and(|old| old.process == new.process && old.number > new.number)
                 && !self.has_lost_commits()
             {
-                self.report(&format!("I2: {} of {} went from {old:?} to {new:?}", entry.key(), entry.node()));
+                self.report(&format!(
+                    "{VALUES_DO_NOT_GO_BACK}: {} of {} went from {old:?} to {new:?}",
+                    entry.key(),
+                    entry.node()
+                ));
             }
         }
         for entry in &change.withdrawn {
@@ -190,52 +205,57 @@ impl Node {
         }
         for lost in change.withdrawn.iter().filter(|entry| !entry.key().starts_with("brief/")) {
             let what = format!("{} of {}", lost.key(), lost.node());
-            if self.cluster.plan.fault_free {
-                self.report(&format!("I6: {what} has vanished without a fault"));
+            if self.plan.fault_free {
+                self.report(&format!("{ENTRIES_LAST}: {what} has vanished without a fault"));
             }
             let is_alone =
                 nodes[lost.node()].values().any(|other| other.process == Version::of(lost).process);
             if is_alone && !self.was_rolled_back() {
-                self.report(&format!("I1: {what} has vanished without the other entries"));
+                self.report(&format!(
+                    "{PUBLICATIONS_ARE_WHOLE}: {what} has vanished without the other entries"
+                ));
             }
         }
         for (node, entries) in nodes {
             let first = entries.keys().filter(|key| key.starts_with("first/")).count();
             if !entries.is_empty() && first as u64 != KEYS {
-                self.report(&format!("I1: the view has {first} of the first entries of {node}"));
+                self.report(&format!(
+                    "{PUBLICATIONS_ARE_WHOLE}: the view has {first} of the first entries of {node}"
+                ));
             }
         }
     }
 
     /// Checks I4 and I5.
-    async fn check_the_end(self: Arc<Self>) {
-        let cluster = &self.cluster;
-        let wait = (cluster.end() - nanos(Duration::from_secs(1))).saturating_sub(cluster.world.now());
-        cluster.world.sleep(Duration::from_nanos(wait)).await;
-        let broken = *cluster.broken.lock().unwrap_or_else(PoisonError::into_inner);
-        if broken == Some(self.process.index) {
+    async fn check_the_end(self) {
+        let wait = (self.end() - nanos(Duration::from_secs(1))).saturating_sub(self.world.now());
+        self.sleep(Duration::from_nanos(wait)).await;
+        if self.is_broken(self.process.index) {
             return;
         }
-        let Ok(view) = self.registry.view("").await else { return };
-        let processes = cluster.processes().clone();
-        for process in processes.iter().filter(|it| broken != Some(it.index) || cluster.has_crashed(it)) {
-            let wanted = if cluster.has_crashed(process) { Entries::new() } else { self.truth.of(process) };
+        let Ok(view) = self.own.registry.view("").await else { return };
+        let processes = self.processes().clone();
+        for process in processes.iter().filter(|it| !self.is_broken(it.index) || self.has_crashed(it)) {
+            let wanted = if self.has_crashed(process) { Entries::new() } else { self.own.truth.of(process) };
             let shown = view.entries().iter().filter(|entry| entry.node() == process.name);
             let shown: Entries = shown.map(|entry| (entry.key().into(), Version::of(entry))).collect();
             if shown != wanted || !view.is_current() {
                 let name = &process.name;
                 self.report(&format!(
-                    "I4: {name} has {wanted:?}, and the view {shown:?} (current: {})",
+                    "{VIEWS_END_CURRENT}: {name} has {wanted:?}, and the view {shown:?} (current: {})",
                     view.is_current()
                 ));
             }
         }
-        let pages = cluster.server.memory().entries(NAMESPACE, &cluster.collections[0]);
+        let pages = self.stored(PAGES);
         let names = pages.iter().filter_map(|page| page.key().name().as_str().rsplit_once('.'));
         let publications: BTreeSet<_> = names.map(|(publication, _)| publication).collect();
         let owners: BTreeSet<_> = pages.iter().map(ha_core::spi::Entry::owner).collect();
         if publications.len() > owners.len() {
-            self.report(&format!("I5: {} sessions have the publications {publications:?}", owners.len()));
+            self.report(&format!(
+                "{OLD_PAGES_GO}: {} sessions have the publications {publications:?}",
+                owners.len()
+            ));
         }
     }
 
@@ -244,15 +264,15 @@ impl Node {
     }
 
     fn was_rolled_back(&self) -> bool {
-        self.cluster.server.memory().faults().generation(NAMESPACE) > 0
+        self.server.memory().faults().generation(NAMESPACE) > 0
     }
 
     /// After the deletion of a page, a new reader shows the publication before it until the sweep.
     fn has_lost_commits(&self) -> bool {
-        self.was_rolled_back() || self.cluster.plan.faults.iter().any(|(kind, _)| *kind == FaultKind::Delete)
+        self.was_rolled_back() || self.plan.has(FaultKind::Delete)
     }
 
     fn report(&self, violation: &str) {
-        self.cluster.recorder.violation(format!("{violation}, on {}", self.process.name));
+        self.violation(format_args!("{violation}, on {}", self.process.name));
     }
 }

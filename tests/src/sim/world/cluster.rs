@@ -1,11 +1,14 @@
 //! The cluster of a run: it starts the processes, connects them to the store, and runs the phases.
 
+use std::collections::BTreeMap;
+use std::fmt::Arguments;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use ha_core::runtime::BoxFuture;
-use ha_core::spi::{Backend, Collection, SessionId};
-use ha_core::{Coordinator, CoordinatorBuilder};
+use futures_util::FutureExt;
+use ha_core::backend::lock;
+use ha_core::spi::{Backend, Collection, Entry, SessionId};
+use ha_core::{Coordinator, CoordinatorBuilder, Event, Events, Grant};
 use tokio_util::sync::CancellationToken;
 
 use super::executor::{NodeId, World};
@@ -15,16 +18,25 @@ use super::processes::{Ended, ProcessTable};
 use super::store::client::SimBackend;
 use super::store::limits::Limits;
 use super::store::server::Server;
+use crate::history::Key;
+use crate::sim::conditions::crashes;
 use crate::sim::counters::{Counter, Counters};
 use crate::sim::defects::Defect;
+use crate::sim::exceptions::{Exceptions, Withdrawals};
+use crate::sim::grants::Grants;
+use crate::sim::node::Node;
 use crate::sim::plan::{FaultKind, Plan};
 use crate::sim::recorder::Recorder;
 use crate::sim::recorder::items::Items;
 use crate::sim::recorder::steps::Steps;
-use crate::sim::workloads::crashes;
+use crate::sim::rules::{NOTHING_IS_LEFT, Scope};
+use crate::sim::workload::{Collections, Workload};
 
 /// The namespace of every run.
 pub(crate) const NAMESPACE: &str = "sim";
+
+/// How often the judge looks for grants that were lost.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// One process of a node, from its start to its end.
 #[derive(Clone, Debug)]
@@ -40,10 +52,9 @@ pub(crate) struct Process {
     pub(crate) link: Arc<Link>,
     /// Cancelled when the process should shut down cleanly.
     pub(crate) stop: CancellationToken,
+    /// If this is set and cancelled, the tasks that were spawned through this value end.
+    pub(crate) stay: Option<CancellationToken>,
 }
-
-/// The program that each process runs. It starts the tasks of the workload.
-pub(crate) type Program = Arc<dyn Fn(Arc<Cluster>, Process) -> BoxFuture<'static, ()> + Send + Sync>;
 
 /// Everything that takes part in a run.
 pub(crate) struct Cluster {
@@ -56,8 +67,14 @@ pub(crate) struct Cluster {
     pub(crate) counters: Arc<Counters>,
     pub(crate) recorder: Arc<Recorder>,
     pub(crate) network: Arc<Network>,
+    pub(crate) grants: Grants,
+    pub(crate) exceptions: Exceptions,
+    /// The latest process of each node.
     processes: Mutex<Vec<Process>>,
-    program: Program,
+    /// All processes that the run has had.
+    all_processes: Mutex<BTreeMap<NodeId, Process>>,
+    /// The host, and then its guests.
+    workloads: Mutex<Vec<Arc<dyn Workload>>>,
     pub(crate) nemesis: NodeId,
     /// The node that stays broken, if one does.
     pub(crate) broken: Mutex<Option<usize>>,
@@ -86,8 +103,7 @@ impl Cluster {
         seed: u64,
         plan: Plan,
         defect: Option<Defect>,
-        program: Program,
-        collections: Vec<Collection>,
+        workloads: Vec<Arc<dyn Workload>>,
     ) -> Arc<Self> {
         let world = World::new(seed);
         let server =
@@ -96,18 +112,23 @@ impl Cluster {
         let network = Network::new(&world, plan.conditions, &counters);
         let nemesis = world.add_node(Clock::default());
         let recorder = Recorder::new(&world, nemesis, &counters, plan.conditions.delays_nothing());
-        if plan.faults.iter().any(|(kind, _)| *kind == FaultKind::Forget) {
+        let segments = workloads.iter().flat_map(|workload| workload.collections());
+        let collections = segments.filter_map(|segments| Collection::parse(segments).ok()).collect();
+        if plan.has(FaultKind::Forget) {
             server.memory().faults().record();
         }
-        Arc::new(Self {
+        let cluster = Arc::new(Self {
             world,
             server,
             plan,
             counters,
             recorder,
             network,
+            grants: Grants::default(),
+            exceptions: Exceptions::default(),
             processes: Mutex::default(),
-            program,
+            all_processes: Mutex::default(),
+            workloads: Mutex::new(workloads),
             nemesis,
             broken: Mutex::default(),
             ended: Ended::default(),
@@ -115,7 +136,83 @@ impl Cluster {
             items: Arc::default(),
             collections,
             clock_stops: defect == Some(Defect::ClockStopsInSuspend),
-        })
+        });
+        cluster.server.watch_commits(Withdrawals(Arc::clone(&cluster)));
+        cluster
+    }
+
+    /// Drops all tasks, and all else that refers to the cluster.
+    pub(crate) fn dissolve(&self) {
+        self.world.end();
+        self.grants.clear();
+        self.server.forget_observers();
+        let _workloads = std::mem::take(&mut *lock(&self.workloads));
+    }
+
+    pub(crate) fn workloads(&self) -> Vec<Arc<dyn Workload>> {
+        lock(&self.workloads).clone()
+    }
+
+    pub(crate) fn has_guests(&self) -> bool {
+        lock(&self.workloads).len() > 1
+    }
+
+    /// The scope that a rule needs to hold in this run.
+    pub(crate) fn scope(&self) -> Scope {
+        if self.has_guests() { lock(&self.workloads)[0].scope() } else { Scope::Alone }
+    }
+
+    /// Judges a grant of the process whose task is being polled.
+    pub(crate) fn judge(&self, kind: &'static str, grant: &Grant) {
+        let process = lock(&self.all_processes).get(&self.world.current()).cloned();
+        let Some(process) = process else { panic!("{grant:?} is made outside of any process") };
+        self.grants.judge(self, process, kind, grant);
+    }
+
+    /// Fails the run. The text begins with the rule that is broken.
+    pub(crate) fn violation(&self, text: Arguments<'_>) {
+        self.recorder.violation(format!("{text}, at {}", self.world.now()));
+    }
+
+    pub(crate) fn require(&self, holds: bool, otherwise: Arguments<'_>) {
+        if !holds {
+            self.violation(otherwise);
+        }
+    }
+
+    pub(crate) fn count_if(&self, has_happened: bool, counter: Counter) {
+        if has_happened {
+            self.counters.add(counter);
+        }
+    }
+
+    /// Starts a task outside of all processes, which no fault hits.
+    pub(crate) fn direct(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.world.spawn(self.nemesis, Box::pin(task));
+    }
+
+    /// Runs the world until `script` has ended.
+    pub(crate) fn run_script(&self, script: impl Future<Output = ()> + Send + 'static) {
+        let done = CancellationToken::new();
+        let finished = done.clone().drop_guard();
+        self.direct(async move {
+            script.await;
+            drop(finished);
+        });
+        while !done.is_cancelled() {
+            self.run_until(self.world.now() + nanos(LOOK_EVERY));
+        }
+    }
+
+    /// Runs the world until the true time `end`, while the judge watches.
+    pub(crate) fn run_until(&self, end: u64) {
+        loop {
+            self.world.run_until(end.min(self.world.now() + nanos(LOOK_EVERY)));
+            self.grants.look(self);
+            if self.world.now() >= end {
+                return;
+            }
+        }
     }
 
     pub(crate) fn processes(&self) -> std::sync::MutexGuard<'_, Vec<Process>> {
@@ -141,7 +238,7 @@ impl Cluster {
         });
         let node = self.world.add_node(clock);
         let runtime = self.world.runtime(node);
-        Process {
+        let process = Process {
             index,
             name: format!("n{index}"),
             incarnation,
@@ -149,13 +246,16 @@ impl Cluster {
             node,
             link: Arc::default(),
             stop: CancellationToken::new(),
-        }
+            stay: None,
+        };
+        lock(&self.all_processes).insert(node, process.clone());
+        process
     }
 
     pub(crate) fn boot(self: &Arc<Self>, process: Process) {
         self.recorder.started(&process);
-        let node = process.node;
-        self.world.spawn(node, (self.program)(Arc::clone(self), process));
+        let host = Arc::clone(&lock(&self.workloads)[0]);
+        self.world.spawn(process.node, host.boot(Node::new(self, process)));
     }
 
     /// Whether the process has ended.
@@ -165,7 +265,12 @@ impl Cluster {
 
     /// Starts a task in `process`.
     pub(crate) fn spawn(&self, process: &Process, task: impl Future<Output = ()> + Send + 'static) {
-        self.world.spawn(process.node, Box::pin(task));
+        match process.stay.clone() {
+            Some(stay) => self
+                .world
+                .spawn(process.node, Box::pin(stay.run_until_cancelled_owned(Box::pin(task)).map(drop))),
+            None => self.world.spawn(process.node, Box::pin(task)),
+        }
     }
 
     /// The backend through which `process` reaches the store.
@@ -193,12 +298,7 @@ impl Cluster {
             .processes(Arc::new(ProcessTable::new(process, &self.plan, &self.ended)))
     }
 
-    /// Connects a coordinator for `process`, and retries until that succeeds.
-    pub(crate) async fn connect(self: &Arc<Self>, process: &Process) -> Coordinator {
-        self.connect_with(process, |builder| builder).await
-    }
-
-    /// Like [`connect`](Self::connect), with the settings that `adjust` changes.
+    /// Connects a coordinator with the settings that `adjust` changes, and retries until that succeeds.
     pub(crate) async fn connect_with(
         self: &Arc<Self>,
         process: &Process,
@@ -213,6 +313,10 @@ impl Cluster {
                     let living = self.server.memory().faults().sessions(NAMESPACE, &process.name);
                     self.recorder.connected(process, &living);
                     self.stop_when_asked(process, coordinator.clone());
+                    self.spawn(
+                        process,
+                        record_events(Node::new(self, process.clone()), coordinator.events()),
+                    );
                     return coordinator;
                 }
                 Err(_unreachable) => self.world.sleep(Duration::from_millis(200)).await,
@@ -244,7 +348,7 @@ impl Cluster {
     pub(crate) fn run(self: &Arc<Self>) {
         self.start();
         self.start_nemesis();
-        self.world.run_until(self.end());
+        self.run_until(self.end());
     }
 
     /// When the run ends.
@@ -262,15 +366,68 @@ impl Cluster {
         Duration::from_nanos(self.world.draw(|random| random.between(1_000_000, nanos(longest))))
     }
 
+    /// How long faults still happen.
+    pub(crate) fn until_healed(&self) -> Duration {
+        Duration::from_nanos(
+            (self.recorder.start() + nanos(self.plan.safety)).saturating_sub(self.world.now()),
+        )
+    }
+
     /// Whether the safety phase is over, so that no further faults happen.
     pub(crate) fn is_healed(&self) -> bool {
-        self.world.now() >= self.recorder.start() + nanos(self.plan.safety)
+        self.until_healed().is_zero()
+    }
+
+    /// The instant after which no fault or slow message remains.
+    pub(crate) fn calm_at(&self) -> u64 {
+        self.recorder.start() + nanos(self.plan.safety + self.plan.conditions.slow_max.max(self.plan.ttl * 3))
+    }
+
+    pub(crate) fn until_calm(&self) -> Duration {
+        Duration::from_nanos(self.calm_at().saturating_sub(self.world.now()))
     }
 
     /// Whether the workload should make further calls.
-    #[must_use]
-    pub(crate) fn goes_on(&self, start: u64) -> bool {
-        self.world.now() < start + nanos(self.plan.safety + self.plan.liveness)
+    pub(crate) fn goes_on(&self) -> bool {
+        self.world.now() < self.recorder.start() + nanos(self.plan.safety + self.plan.liveness)
+    }
+
+    /// The name of a random node.
+    pub(crate) fn any_node(&self) -> String {
+        format!("n{}", self.below(self.plan.nodes as u64))
+    }
+
+    /// The entries of a collection, as the store has them now.
+    pub(crate) fn stored(&self, segments: &[&str]) -> Vec<Entry> {
+        self.server.entries(segments)
+    }
+
+    /// Reports the entries that sessions still own after all callers have finished.
+    pub(crate) fn find_leftovers(&self, collections: Collections) {
+        for entry in collections.iter().flat_map(|segments| self.stored(segments)) {
+            let Some(owner) = entry.owner() else { continue };
+            let key = entry.key();
+            if self.plan.uses_recipes && key.collection().segments()[0].as_str() != "_ha" {
+                // The history knows whether a caller still waits.
+                self.recorder.leftover(Key::new(key.collection().to_string(), key.name().to_string()), owner);
+            } else {
+                self.violation(format_args!("{NOTHING_IS_LEFT}: {owner} still has {key}"));
+            }
+        }
+    }
+}
+
+/// Records the sessions and rollbacks that a coordinator reports.
+async fn record_events(node: Node, mut events: Events) {
+    while let Some(event) = events.next().await {
+        match event {
+            Event::SessionOpened { session, ttl } => {
+                node.counters.add(Counter::Reopened);
+                node.recorder.session(&node.process, &session, nanos(ttl.unwrap_or_default()));
+            }
+            Event::Discontinuity { generation, .. } => node.recorder.saw_rollback(&node.process, generation),
+            _ => {}
+        }
     }
 }
 

@@ -12,7 +12,7 @@ use std::collections::BinaryHeap;
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
@@ -68,6 +68,8 @@ pub struct World {
     tasks: Mutex<Tasks>,
     timers: Mutex<Timers>,
     random: Mutex<Random>,
+    /// The node of the task that was polled last.
+    current: AtomicUsize,
     polls: AtomicU64,
     trace: AtomicU64,
 }
@@ -110,6 +112,7 @@ impl World {
                 next: 0,
             }),
             random: Mutex::new(Random::new(seed)),
+            current: AtomicUsize::new(0),
             polls: AtomicU64::new(0),
             trace: AtomicU64::new(seed),
         })
@@ -125,6 +128,11 @@ impl World {
     #[must_use]
     pub fn polls(&self) -> u64 {
         self.polls.load(Ordering::Relaxed)
+    }
+
+    /// The node whose task is being polled.
+    pub(crate) fn current(&self) -> NodeId {
+        self.current.load(Ordering::Relaxed)
     }
 
     /// A digest of everything that happened: equal for equal runs.
@@ -267,6 +275,7 @@ impl World {
                 tasks.free.push(id);
                 return;
             };
+            self.current.store(task.node, Ordering::Relaxed);
             (future, Arc::clone(&task.handle))
         };
         handle.queued.store(false, Ordering::Relaxed);

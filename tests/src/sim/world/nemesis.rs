@@ -26,7 +26,7 @@ impl Cluster {
             }
             cluster.heal();
         };
-        self.world.spawn(self.nemesis, Box::pin(nemesis));
+        self.direct(nemesis);
     }
 
     fn inject_random_fault(self: &Arc<Self>) {
@@ -63,10 +63,15 @@ impl Cluster {
                 self.counters.add(Counter::Expired);
                 let fault = self.recorder.fault("expire", Some(&process.name));
                 self.recorder.healed(fault);
-                self.server.memory().faults().expire(&process.name);
+                self.end_sessions(&process.name);
                 self.recorder.excuse(&process);
             }
             FaultKind::Lose => self.lose(),
+            FaultKind::Outage => {
+                self.counters.add(Counter::Outage);
+                let processes = self.processes().clone();
+                processes.iter().for_each(|process| self.cut_off(process, span));
+            }
             FaultKind::Shorten => {
                 self.counters.add(Counter::Shortened);
                 let fault = self.recorder.fault("shorter ttl", Some(&process.name));
@@ -90,6 +95,7 @@ impl Cluster {
                 }
                 faults.forget(NAMESPACE, commits, self.plan.ttl);
                 self.recorder.rolled_back(faults.generation(NAMESPACE), revision);
+                self.exceptions.rolled_back(revision);
                 self.record_items_again();
                 self.server.show_rollback();
                 let hold = self.plan.ttl;
@@ -165,7 +171,7 @@ impl Cluster {
         });
     }
 
-    fn is_broken(&self, index: usize) -> bool {
+    pub(crate) fn is_broken(&self, index: usize) -> bool {
         *self.broken.lock().unwrap_or_else(PoisonError::into_inner) == Some(index)
     }
 
@@ -175,7 +181,7 @@ impl Cluster {
             cluster.world.sleep(span).await;
             act(&cluster);
         };
-        self.world.spawn(self.nemesis, Box::pin(task));
+        self.direct(task);
     }
 
     fn cut(self: &Arc<Self>, process: &Process, span: Duration) {
@@ -226,7 +232,7 @@ impl Cluster {
             cluster.world.thaw(process.node);
             cluster.recorder.frozen(&process, false);
         };
-        self.world.spawn(self.nemesis, Box::pin(task));
+        self.direct(task);
     }
 
     fn freeze(self: &Arc<Self>, process: &Process, span: Duration) {
@@ -279,6 +285,7 @@ impl Cluster {
         self.counters.add(Counter::Deleted);
         let fault = self.recorder.fault(&format!("delete {}", entry.key()), None);
         self.recorder.healed(fault);
+        self.except_deletion(entry);
         let key = entry.key().to_string();
         if key.starts_with("work/") {
             return self.delete_of_work(entry);

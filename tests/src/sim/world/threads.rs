@@ -15,6 +15,7 @@ use std::time::Duration;
 use ha_core::runtime::{BoxFuture, Instant, Runtime};
 
 use super::cluster::{Cluster, Process, nanos};
+use crate::sim::conditions::service::PANICS_END_NO_TASK;
 
 /// The purpose of a thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,7 +82,9 @@ impl Thread {
             let polled = catch_unwind(AssertUnwindSafe(|| task.as_mut().poll(cx)));
             CURRENT.set(None);
             polled.unwrap_or_else(|_| {
-                self.cluster.recorder.violation(format!("V2: a panic has ended the task {name:?}"));
+                self.cluster
+                    .recorder
+                    .violation(format!("{PANICS_END_NO_TASK}: a panic has ended the task {name:?}"));
                 Poll::Ready(())
             })
         })

@@ -4,12 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
 
+use ha_core::backend::lock;
 use ha_core::memory::MemoryBackend;
 use ha_core::runtime::{Instant, Runtime};
 use ha_core::spi::{
-    Backend, Collection, Committed, Key, Lineage, Listing, Operation, Outcome, Page, Revision, Session,
-    SessionId, SessionRequest, Txn,
+    Backend, Collection, Committed, Entry, Key, Lineage, Listing, Name, Operation, Outcome, Page, Revision,
+    Session, SessionId, SessionRequest, Txn,
 };
 use ha_core::{Error, moving};
 
@@ -41,8 +43,7 @@ pub(crate) struct Server {
     runtime: Arc<SimRuntime>,
     /// The recorder that logs every commit, if the workload needs that.
     pub(crate) log: OnceLock<Arc<Recorder>>,
-    /// The observer of commits, if the workload has one.
-    observer: OnceLock<Box<dyn CommitObserver>>,
+    observers: Mutex<Vec<Arc<dyn CommitObserver>>>,
 }
 
 /// Sees each commit and its session before any client does.
@@ -61,9 +62,8 @@ impl Server {
         let node = world.add_node(Clock::default());
         let memory = MemoryBackend::new();
         let runtime = world.runtime(node);
-        let (world, log, observer) = (Arc::clone(world), OnceLock::new(), OnceLock::new());
         Arc::new(Self {
-            world,
+            world: Arc::clone(world),
             node,
             memory,
             bug,
@@ -71,14 +71,41 @@ impl Server {
             oversized: OnceLock::new(),
             unmovable: OnceLock::new(),
             runtime,
-            log,
-            observer,
+            log: OnceLock::new(),
+            observers: Mutex::default(),
         })
     }
 
-    /// Shows each commit to `observer` from now on. Only the first observer is kept.
+    /// Shows each commit to `observer` from now on.
     pub(crate) fn watch_commits(&self, observer: impl CommitObserver + 'static) {
-        self.observer.get_or_init(|| Box::new(observer));
+        lock(&self.observers).push(Arc::new(observer));
+    }
+
+    pub(crate) fn forget_observers(&self) {
+        let _observers = std::mem::take(&mut *lock(&self.observers));
+    }
+
+    /// The entries of a collection, as the store has them now.
+    pub(crate) fn entries(&self, segments: &[&str]) -> Vec<Entry> {
+        Collection::parse(segments).map_or_else(|_| Vec::new(), |it| self.memory.entries(NAMESPACE, &it))
+    }
+
+    /// Loses all entries and sessions, and holds grants back for `hold`.
+    pub(crate) async fn empty(&self, hold: Duration) -> Result<(), Error> {
+        self.memory.faults().lose(NAMESPACE, hold, |_| true);
+        if let Some(hooks) = self.memory.open_session(self.request()?).await?.move_hooks() {
+            hooks.sessions().await?.iter().for_each(|open| self.memory.faults().expire_session(&open.id));
+        }
+        Ok(())
+    }
+
+    /// Asks for a session beside the store, which no network separates from it.
+    pub(crate) fn request(&self) -> Result<SessionRequest, Error> {
+        Ok(SessionRequest::observer(Name::parse(NAMESPACE)?, Name::parse("fault")?, self.runtime.clone()))
+    }
+
+    fn observers(&self) -> Vec<Arc<dyn CommitObserver>> {
+        lock(&self.observers).clone()
     }
 
     fn check_movable(&self, operations: &[Operation]) {
@@ -91,11 +118,9 @@ impl Server {
         }
     }
 
-    /// Notifies the commit observer of a rollback.
+    /// Notifies the commit observers of a rollback.
     pub(crate) fn show_rollback(&self) {
-        if let Some(observer) = self.observer.get() {
-            observer.rolled_back();
-        }
+        self.observers().iter().for_each(|observer| observer.rolled_back());
     }
 
     /// The in-memory backend, for injecting faults and reading entries directly.
@@ -200,14 +225,14 @@ impl ServerSession {
             Some(StoreBug::CreateReplaces) => self.make_room(&txn).await,
             _ => None,
         };
-        let shown = server.observer.get().map(|observer| (observer, txn.operations().to_vec()));
+        let mut operations = txn.operations().to_vec();
         match self.inner.commit(txn).await.map(|outcome| with_reads(outcome, before)) {
             Ok(mut outcome) => {
                 server.limits.shorten_reads(&pages, &mut outcome);
                 if let Outcome::Committed(committed) = &outcome {
                     server.check_movable(&committed.taken);
-                    if let Some((observer, mut operations)) = shown {
-                        operations.extend_from_slice(&committed.taken);
+                    operations.extend_from_slice(&committed.taken);
+                    for observer in server.observers() {
                         observer.committed(self.inner.id(), &operations, committed.revision);
                     }
                     server.write_log(Some((committed.revision, self.inner.id())));
