@@ -64,7 +64,6 @@ fn main() -> ExitCode {
         compaction::TESTS,
         dropped::TESTS,
         ended::TESTS,
-        revoked::TESTS,
         rotation::TESTS,
         security::TESTS,
         space::TESTS,
@@ -75,6 +74,11 @@ fn main() -> ExitCode {
         broken::TESTS,
     ];
     let mut chosen = trials(&["etcd"], &tests);
+    for trial in trials(&["etcd"], &[revoked::TESTS]) {
+        let is_newest = std::env::var_os("HA_TEST_SERVERS").is_some_and(|servers| servers == "newest");
+        let why = "the newest etcd revokes no renewed lease, so its sessions have no witness";
+        chosen.push(if is_newest { trial.with_ignored_flag(true).with_kind(why) } else { trial });
+    }
     if ha_conformance::is_short_run() {
         eprintln!("the faults on one release of etcd; HA_TEST_ALL=1 adds those on etcd 3.5");
     } else {
