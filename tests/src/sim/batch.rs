@@ -141,6 +141,8 @@ fn catch_at(subject: Subject, seed: u64, defect: Defect) -> Option<Catch> {
     // An assertion must not mask that the history checkers no longer detect a defect.
     let is_for_assertions = defect == Defect::Core(Bug::PendingOutlivesSession);
     let is_caught = invariants.iter().any(|id| (*id == ASSERTIONS_HOLD.to_string()) == is_for_assertions);
+    // A seed that also fails without the defect proves nothing.
+    let is_caught = is_caught && run(subject, seed, Settings::default()).violations.is_empty();
     is_caught.then(|| Catch { seed, subject: subject.name(), invariants })
 }
 

@@ -103,63 +103,12 @@ impl Defect {
     /// Whether the workload `subject` can reveal this defect. A search skips the others to save
     /// time.
     pub(super) fn concerns(self, subject: Subject) -> bool {
+        use Subject::{Election, Group, Mutex, Partitions, Shared, Store, Work};
         let Self::Core(bug) = self else {
-            use Subject::{Election, Group, Mutex, Partitions, Shared, Store, Work};
             return [Mutex, Election, Shared, Group, Partitions, Work, Store].contains(&subject);
         };
-        if let Some(workload) = only_workload(bug) {
-            return subject == workload;
-        }
-        match bug {
-            Bug::RejoinForgotten
-            | Bug::DeletedMemberStaysOut
-            | Bug::UpdateOvertaken
-            | Bug::DroppedJoinStays
-            | Bug::MemberStraysKept => subject == Subject::Group,
-            Bug::SilenceIsRelease
-            | Bug::LateStepAssumedLost
-            | Bug::OldTableKept
-            | Bug::LeaderNotCompared
-            | Bug::EvictedAtOnce
-            | Bug::EvictedUnheard
-            | Bug::BareAck
-            | Bug::OwnersForgotten
-            | Bug::DeletedUnguarded
-            | Bug::DeletedAckUnseen => subject == Subject::Partitions,
-            Bug::OrdersNotAwaited
-            | Bug::DrainUnconfirmed
-            | Bug::WithdrawnWishObeyed
-            | Bug::WishReleasesAtOnce
-            | Bug::DroppedWishStays
-            | Bug::JobPauseSkipsRun
-            | Bug::JobRequestKept
-            | Bug::JobDeletionUnguarded
-            | Bug::SlowClockRepeatsRun => subject == Subject::Steering,
-            Bug::WeightsIgnored | Bug::ReadersPassWriters | Bug::AnyTouchIsTheWord => {
-                subject == Subject::Shared
-            }
-            Bug::WithdrawnWhileGranted
-            | Bug::SessionsRecordIsMine
-            | Bug::NodesRecordIsMine
-            | Bug::HintObeyed
-            | Bug::ResignsWhatItSees
-            | Bug::UnwantedLeadershipKept
-            | Bug::StraysKept
-            | Bug::LeadsUntilTold
-            | Bug::TermOfTenure => subject == Subject::Election,
-            Bug::DeadlineNeedsIoThread
-            | Bug::WorkPolledAfterDeadline
-            | Bug::PlannerOnIoThread
-            | Bug::PlannerPanicSticks
-            | Bug::PayloadPanicUnwinds
-            | Bug::ShutdownInOnePhase => subject == Subject::Service,
-            Bug::MissingPidProvesCrash | Bug::CrashEndsNewSession | Bug::DeadReporterAwaited => {
-                subject == Subject::Crashes
-            }
-            _ if Self::OVERLAPS.iter().any(|(_, overlap)| *overlap == self) => true,
-            Bug::PendingOutlivesSession => true,
-            _ => [Subject::Mutex, Subject::Shared, Subject::Election].contains(&subject),
-        }
+        let section = SECTIONS.iter().rfind(|(first, _)| *first <= bug);
+        section.is_some_and(|(_, subjects)| subjects.contains(&subject))
     }
 
     /// A workload and a seed that catch this defect, if few seeds do.
@@ -167,62 +116,49 @@ impl Defect {
     /// A search found these seeds. After a change of a recipe or of the simulator, a seed may no
     /// longer catch its defect. The search then runs again.
     pub(super) fn caught_before(self) -> Option<(Subject, u64)> {
-        let bug = match self {
-            Self::Core(bug) => bug,
-            Self::Store(StoreBug::RenewalFromCache) => return Some((Subject::Partitions, 55)),
-            Self::Store(StoreBug::OldPrimaryRenews) => return Some((Subject::Work, 52)),
-            _ => return None,
-        };
+        let Self::Core(bug) = self else { return None };
         match bug {
-            Bug::LateSwapIgnored => Some((Subject::Cas, 9)),
-            Bug::MissingLeaseIsExpired => Some((Subject::Cas, 311)),
-            Bug::NewHistoryGrantsAtOnce => Some((Subject::Cas, 8)),
-            Bug::TokenBaseForgotten => Some((Subject::Cas, 11)),
-            Bug::RenewalSkipsState => Some((Subject::Cas, 145)),
-            Bug::NoRoomForNewcomers => Some((Subject::Cas, 14)),
-            Bug::TimeoutIgnoresTtl => Some((Subject::Cas, 37)),
             Bug::DenialIsFinal => Some((Subject::Cas, 18)),
             Bug::LosersHurry => Some((Subject::Cas, 19)),
-            Bug::LoadIgnored => Some((Subject::Cas, 39)),
-            Bug::RenewalBeforeReconciled => Some((Subject::Election, 10)),
-            Bug::DeadlineFromReply => Some((Subject::Shared, 141)),
-            Bug::WatchEndIgnored => Some((Subject::Election, 64)),
-            Bug::ResignsWhatItSees => Some((Subject::Election, 99)),
-            Bug::WithdrawnWhileGranted => Some((Subject::Election, 400)),
-            Bug::UnwantedLeadershipKept => Some((Subject::Election, 579)),
-            Bug::UpdateOvertaken => Some((Subject::Group, 9)),
-            Bug::ExpiredGrantHandedOut => Some((Subject::Mutex, 31)),
-            Bug::DeletedAckUnseen => Some((Subject::Partitions, 95)),
-            Bug::DeletedUnguarded => Some((Subject::Partitions, 102)),
-            Bug::EvictedUnheard => Some((Subject::Partitions, 118)),
-            Bug::OwnersForgotten => Some((Subject::Partitions, 283)),
-            Bug::ShorterTtlIgnored => Some((Subject::Shared, 37)),
-            Bug::OldHistoryBelieved => Some((Subject::Shared, 234)),
-            Bug::OrdersNotAwaited => Some((Subject::Steering, 0)),
-            Bug::JobDeletionUnguarded => Some((Subject::Steering, 9)),
-            Bug::SlowClockRepeatsRun => Some((Subject::Steering, 11)),
-            Bug::WithdrawnWishObeyed => Some((Subject::Steering, 107)),
-            Bug::DrainUnconfirmed => Some((Subject::Steering, 1242)),
-            Bug::DeadWorkersKept => Some((Subject::Work, 2)),
-            Bug::ForgottenSlotsKept => Some((Subject::Work, 6)),
-            Bug::ForgottenClaimsKept => Some((Subject::Work, 7)),
-            Bug::NamedMeansOpen | Bug::DueItemsLast | Bug::TakenFromTheLiving => Some((Subject::Work, 45)),
-            Bug::HandlerOutlivesClaim
-            | Bug::RunningItemReplaced
-            | Bug::LimitedClaimsRace
-            | Bug::CancellationUntold => Some((Subject::Workers, 0)),
-            Bug::DeletedBesideItems | Bug::LateUseHandedOut => Some((Subject::Workers, 1)),
-            Bug::NewLimitMissed => Some((Subject::Workers, 9)),
+            Bug::TimeoutIgnoresTtl => Some((Subject::Cas, 37)),
+            Bug::LoadIgnored | Bug::NewcomersInLockstep => Some((Subject::Cas, 39)),
+            Bug::CrashEndsNewSession => Some((Subject::Crashes, 48)),
+            Bug::DeadReporterAwaited => Some((Subject::Crashes, 127)),
+            Bug::ResignsWhatItSees => Some((Subject::Election, 29)),
+            Bug::RenewalBeforeReconciled => Some((Subject::Election, 49)),
+            Bug::DeadlineFromReply => Some((Subject::Election, 60)),
+            Bug::WithdrawnWhileGranted | Bug::UnwantedLeadershipKept => Some((Subject::Election, 546)),
+            Bug::WatchEndIgnored => Some((Subject::Election, 1_569)),
+            Bug::UpdateOvertaken => Some((Subject::Group, 48)),
+            Bug::DeletedMemberStaysOut => Some((Subject::Group, 82)),
+            Bug::MoveIgnoresHold => Some((Subject::Move, 20)),
+            Bug::ReopenLowersTokens => Some((Subject::Move, 28)),
+            Bug::MoveIgnoresChildren => Some((Subject::Move, 31)),
+            Bug::EmptiedTargetStaysOpen => Some((Subject::Move, 108)),
+            Bug::ForgottenGrantsKept => Some((Subject::Mutex, 30)),
+            Bug::ExpiredGrantHandedOut => Some((Subject::Mutex, 69)),
+            Bug::LetInUnseen => Some((Subject::Mutex, 70)),
+            Bug::DeletedUnguarded => Some((Subject::Partitions, 20)),
+            Bug::DeletedAckUnseen => Some((Subject::Partitions, 40)),
+            Bug::EvictedUnheard => Some((Subject::Partitions, 158)),
+            Bug::RegistryIgnoresRollback => Some((Subject::Registry, 56)),
+            Bug::ForeignViewDecides => Some((Subject::Shared, 25)),
             Bug::OneLookSuffices => Some((Subject::Sick, 16)),
             Bug::RemovalUntold | Bug::OverdueRevocationIsWell => Some((Subject::Sick, 37)),
             Bug::HungWorkHasRoom => Some((Subject::Sick, 45)),
             Bug::EvictedNodeStaysOut => Some((Subject::Sick, 46)),
+            Bug::FullRecordStopsAll => Some((Subject::Sick, 48)),
             Bug::TokensPileUp | Bug::PagedTokenForgotten => Some((Subject::Sick, 49)),
             Bug::PartitionsWaitForBudget | Bug::NewcomersStarveOthers => Some((Subject::Sick, 55)),
             Bug::SickWorkerWinsRetries => Some((Subject::Sick, 56)),
             Bug::HungWorkBarsItsNumber => Some((Subject::Sick, 104)),
-            Bug::FullRecordStopsAll => Some((Subject::Sick, 105)),
-            Bug::FailingLeadersAreWell => Some((Subject::Sick, 525)),
+            Bug::FailingLeadersAreWell => Some((Subject::Sick, 183)),
+            Bug::DrainUnconfirmed | Bug::SlowClockRepeatsRun => Some((Subject::Steering, 44)),
+            Bug::OrdersNotAwaited => Some((Subject::Steering, 101)),
+            Bug::WithdrawnWishObeyed => Some((Subject::Steering, 103)),
+            Bug::OverdueItemKept => Some((Subject::Trackers, 51)),
+            Bug::DroppedClaimKept => Some((Subject::Work, 30)),
+            Bug::NamedMeansOpen => Some((Subject::Work, 49)),
             _ => None,
         }
     }
@@ -232,178 +168,32 @@ impl Defect {
     }
 }
 
-/// The workload that reveals `bug`, if only one does.
-fn only_workload(bug: Bug) -> Option<Subject> {
-    match bug {
-        Bug::CompletedUntokened
-        | Bug::AttemptAsToken
-        | Bug::TakenFromTheLiving
-        | Bug::SweptUnseen
-        | Bug::ClaimedBeforeItsTime
-        | Bug::NamedMeansOpen
-        | Bug::ForgottenAtCompletion
-        | Bug::DoneBegunAnew
-        | Bug::OverdueUntold
-        | Bug::DroppedClaimKept
-        | Bug::DeadWorkersKept
-        | Bug::StaleIsApplied
-        | Bug::ForgottenClaimsKept
-        | Bug::PutOffUnlisted
-        | Bug::SuccessorsDroppedAtConflict
-        | Bug::DueItemsLast
-        | Bug::ForgottenSlotsKept
-        | Bug::DroppedSlotKept => Some(Subject::Work),
-        Bug::HandlerOutlivesClaim
-        | Bug::CancellationUntold
-        | Bug::RunningItemReplaced
-        | Bug::LimitedClaimsRace
-        | Bug::NewLimitMissed
-        | Bug::PrefetchCounted
-        | Bug::RedrivenItemRemoved
-        | Bug::DeletedBesideItems
-        | Bug::LateUseHandedOut
-        | Bug::OtherClockBelieved
-        | Bug::UseDatedByItsReading => Some(Subject::Workers),
-        Bug::ClaimsOutrunResults
-        | Bug::QueueJumped
-        | Bug::RetryPassesTurn
-        | Bug::DeadLetterPassesTurn
-        | Bug::CancellationPassesTurn
-        | Bug::QueueEndedUnguarded
-        | Bug::TurnsOfTheDeadKept => Some(Subject::Keys),
-        Bug::DeadMembersUncounted
-        | Bug::AbsentNodeFilled
-        | Bug::SlowPartitionHoldsAll
-        | Bug::ViewEmptiesAfterOutage
-        | Bug::StallUnreported
-        | Bug::FullStoreKeepsExpired => Some(Subject::Fleet),
-        Bug::KeptItemCharged
-        | Bug::KeepsTooMany
-        | Bug::KeptWhileStopped
-        | Bug::KeptItemsNotShared
-        | Bug::RecallIgnored
-        | Bug::OverdueItemKept
-        | Bug::KeptItemOverwritten => Some(Subject::Trackers),
-        Bug::NumberFreedEarly
-        | Bug::NumbersForgotten
-        | Bug::RemovalMissed
-        | Bug::NumberKept
-        | Bug::OldListApplied
-        | Bug::LimitExceededInMove => Some(Subject::Names),
-        _ if is_of_cas(bug) => Some(Subject::Cas),
-        _ => LISTED.iter().find(|(_, bugs)| bugs.contains(&bug)).map(|(workload, _)| *workload),
-    }
-}
-
-const LISTED: [(Subject, &[Bug]); 5] = [
-    (Subject::Load, OF_LOAD),
-    (Subject::Sick, OF_SICK),
-    (Subject::Move, OF_MOVES),
-    (Subject::Pair, OF_PAIRS),
-    (Subject::Registry, OF_REGISTRIES),
+/// The core lists its defects in sections. This has the first defect of each, in that order, with
+/// the presets that reveal those of the section.
+const SECTIONS: &[(Bug, &[Subject])] = &[
+    (Bug::CreationForgotten, &[Subject::Mutex, Subject::Shared]),
+    (Bug::MissingPidProvesCrash, &[Subject::Crashes]),
+    (Bug::WithdrawnWhileGranted, &[Subject::Election]),
+    (Bug::RejoinForgotten, &[Subject::Group]),
+    (Bug::NameProvesDeath, &[Subject::Shared]),
+    (Bug::SilenceIsRelease, &[Subject::Partitions]),
+    (Bug::CompletedUntokened, &[Subject::Work]),
+    (Bug::HandlerOutlivesClaim, &[Subject::Workers, Subject::Work, Subject::Keys]),
+    (Bug::ForgottenGrantsKept, &[Subject::Mutex, Subject::Shared, Subject::Election]),
+    (Bug::OrdersNotAwaited, &[Subject::Steering]),
+    (Bug::DeadlineNeedsIoThread, &[Subject::Service]),
+    (Bug::PendingOutlivesSession, &[Subject::Lock]),
+    (Bug::ExpiredWithoutMark, &[Subject::Cas]),
+    (Bug::DeadMembersUncounted, &[Subject::Fleet]),
+    (Bug::KeptItemCharged, &[Subject::Trackers]),
+    (Bug::NumberFreedEarly, &[Subject::Names]),
+    (Bug::MoveTrustsNames, &[Subject::Move]),
+    (Bug::PlaceLostWithItsCaller, &[Subject::Load]),
+    (Bug::SickWorkerTakesAll, &[Subject::Sick]),
+    (Bug::TermNeedsBothHalves, &[Subject::Pair]),
+    (Bug::EntriesNotRepublished, &[Subject::Registry]),
+    (Bug::LocksOverlap, Subject::ALL),
 ];
-
-const OF_REGISTRIES: &[Bug] = &[
-    Bug::EntriesNotRepublished,
-    Bug::RegistryIgnoresRollback,
-    Bug::DeletedPageUnnoticed,
-    Bug::PageWriteOvertaken,
-    Bug::SweepOvertakesPublication,
-    Bug::OldPagesKept,
-    Bug::PartialPublicationShown,
-    Bug::EntriesVanishByPage,
-];
-
-const OF_PAIRS: &[Bug] = &[
-    Bug::TermNeedsBothHalves,
-    Bug::TermSurvivesGap,
-    Bug::TermBeginsWithOneHalf,
-    Bug::HalfNotRegained,
-    Bug::HalfReleasedBeforeWorkEnds,
-    Bug::StandbyKeepsHalf,
-    Bug::TokenInOneStore,
-    Bug::TokenOfHalves,
-    Bug::OldFenceKept,
-    Bug::MarkerNotRestored,
-    Bug::AnyStoreIsPartner,
-    Bug::PreemptedInOutage,
-    Bug::NoFailoverUnreported,
-    Bug::HalfShownAsLeader,
-];
-
-const OF_SICK: &[Bug] = &[
-    Bug::SickWorkerTakesAll,
-    Bug::AllWorkersHeldBack,
-    Bug::WorkerNeverTried,
-    Bug::SickWorkerWinsRetries,
-    Bug::FailingLeadersAreWell,
-    Bug::SickMemberKeepsShare,
-    Bug::AllMembersHeldBack,
-    Bug::MemberNeverTried,
-    Bug::SickNodeKeepsItsRuns,
-    Bug::HungWorkBarsItsNumber,
-    Bug::HungWorkHasRoom,
-    Bug::EvictedNodeStaysOut,
-    Bug::RemovalUntold,
-    Bug::TokensPileUp,
-    Bug::PagedTokenForgotten,
-    Bug::FullRecordStopsAll,
-    Bug::OneLookSuffices,
-    Bug::OverdueRevocationIsWell,
-    Bug::FailingWorkIsWell,
-    Bug::PartitionsWaitForBudget,
-    Bug::NewcomersStarveOthers,
-];
-
-const OF_LOAD: &[Bug] = &[
-    Bug::PlaceLostWithItsCaller,
-    Bug::ShareGrowsInPlace,
-    Bug::TriesNeverLook,
-    Bug::RefusedEntryFailsOthers,
-    Bug::OldPermitsBelieved,
-    Bug::RaisedPermitsUnwatched,
-    Bug::MirrorDecidesEarly,
-    Bug::TimeoutBlamesHolder,
-    Bug::StandbyMustFeed,
-    Bug::HungNodeCampaigns,
-    Bug::LastHeartbeatDecides,
-    Bug::DroppedHeartbeatStays,
-    Bug::WithheldInSilence,
-];
-
-const OF_MOVES: &[Bug] = &[
-    Bug::MoveTrustsNames,
-    Bug::MoveIgnoresHold,
-    Bug::MoveDropsTokenBase,
-    Bug::MoveForgetsAges,
-    Bug::AnyTargetContinues,
-    Bug::SourceReopenedFirst,
-    Bug::CallOffIgnoresDecision,
-    Bug::CalledOffTargetOpens,
-    Bug::EmptiedTargetStaysOpen,
-    Bug::ReopenLowersTokens,
-    Bug::CallOffNeedsTarget,
-    Bug::CallOffNeedsOrigin,
-    Bug::RetirementRefusesChildren,
-    Bug::MoveIgnoresChildren,
-];
-
-/// Whether only the workload on the compare-and-swap backend reveals `bug`.
-fn is_of_cas(bug: Bug) -> bool {
-    let further = [
-        Bug::LateSwapIgnored,
-        Bug::StaleStateAdopted,
-        Bug::DenialIsFinal,
-        Bug::TimeoutIgnoresTtl,
-        Bug::LosersHurry,
-        Bug::LoadIgnored,
-        Bug::NewcomersInLockstep,
-        Bug::NoRoomForNewcomers,
-        Bug::DeadSessionsNotAwaited,
-        Bug::TokenBaseForgotten,
-    ];
-    Bug::OF_CAS.contains(&bug) || further.contains(&bug)
-}
 
 impl fmt::Display for Defect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -35,8 +35,9 @@ pub(crate) enum Exception {
     PermitsSet(u32),
     /// A copy was written over the state of `cas`, which only running nodes can detect.
     StateOverwritten,
-    /// The store has lost a raised token base, which only running nodes know. No holders overlap.
-    TokenBaseLost,
+    /// The token base was raised beside running nodes, which learn of it one by one, and the store
+    /// may lose it. No holders overlap.
+    TokenBaseRaised,
     /// Both stores of this election have rolled back, so its tokens can repeat. No terms overlap.
     BothStoresRolledBack(&'static str),
 }
@@ -77,7 +78,7 @@ impl Exceptions {
     pub(super) fn lets_tokens_fall(&self, object: &Object, is_own: bool) -> bool {
         self.any(|exception| match exception {
             Exception::BothStoresRolledBack(name) => object.recipe == "election" && object.name == *name,
-            Exception::TokenBaseLost => !is_own,
+            Exception::TokenBaseRaised => !is_own,
             _ => false,
         }) || (self.lets_overlap(object) && !is_own)
     }

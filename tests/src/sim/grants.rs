@@ -44,7 +44,7 @@ pub(crate) struct Held {
     pub(crate) object: Object,
     pub(crate) grant: Grant,
     pub(crate) process: Process,
-    share: Part,
+    pub(crate) share: Part,
     /// When it was first seen to be lost.
     lost_at: Option<u64>,
 }

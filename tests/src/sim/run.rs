@@ -93,7 +93,11 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     let (history, mut violations) = cluster.recorder.finish();
     violations.extend(check_history(&history, &cluster.plan));
     let server = &cluster.server;
-    violations.extend(server.oversized.get().map(|error| format!("{TRANSACTIONS_FIT}: a recipe {error}")));
+    // The contract forbids a store to declare tiny values, so only the condition's own recipes fit them.
+    if !(cluster.plan.declares_tiny_values && cluster.has_guests()) {
+        let oversized = server.oversized.get();
+        violations.extend(oversized.map(|error| format!("{TRANSACTIONS_FIT}: a recipe {error}")));
+    }
     let unmovable = server.unmovable.get().filter(|_| cluster.plan.uses_recipes);
     violations.extend(unmovable.map(|key| format!("{ENTRIES_CAN_MOVE}: add {key} to the layout of moves")));
     violations.extend(end_run().map(|statement| format!("{ASSERTIONS_HOLD}: {statement}")));

@@ -4,11 +4,12 @@
 //! This file decodes the stored format itself. An item refers to the list that was created with it.
 //! The item is claimed while a list of claims records that it was taken from that list.
 
-use super::{ITEMS_DECODE, NO_ITEM_STARVES, SUCCESSORS_EXIST, TALLIES_ADD_UP};
+use super::{ITEMS_DECODE, NO_ITEM_STARVES, SUCCESSORS_EXIST, TALLIES_ADD_UP, is_in};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
-use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
+use ha_core::backend::lock;
+use ha_core::spi::{Entry, Operation, Revision, SessionId};
 
 use super::overtaking::{Overtaking, Waiting};
 use crate::history::Stage;
@@ -31,12 +32,8 @@ pub(crate) const DEAD: &[&str] = &["work", SET, "dead"];
 pub(crate) const TALLIES: &[&str] = &["work", SET, "tally"];
 
 /// The recorder's copy of the items.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Items {
-    items: Option<Collection>,
-    workers: Option<Collection>,
-    claims: Option<Collection>,
-    idle: Option<Collection>,
     /// The latest state of each item that exists.
     known: Mutex<BTreeMap<String, Known>>,
     overtaking: Mutex<Overtaking>,
@@ -53,35 +50,12 @@ struct Known {
     list: String,
 }
 
-impl Default for Items {
-    fn default() -> Self {
-        let of = |part| Collection::parse(part).ok();
-        Self {
-            items: of(ITEMS),
-            workers: of(WORKERS),
-            claims: of(CLAIMS),
-            idle: of(IDLE),
-            known: Mutex::default(),
-            overtaking: Mutex::default(),
-            successors: Mutex::default(),
-        }
-    }
-}
-
 impl Items {
     /// Notes that the claim of `id` with this token adds `next` when it completes the item.
     pub(crate) fn expect_successors(&self, id: &str, token: u64, next: &[u64]) {
         if !next.is_empty() {
-            self.successors().insert((id.to_owned(), token), next.to_vec());
+            lock(&self.successors).insert((id.to_owned(), token), next.to_vec());
         }
-    }
-
-    fn successors(&self) -> MutexGuard<'_, BTreeMap<(String, u64), Vec<u64>>> {
-        self.successors.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn known(&self) -> MutexGuard<'_, BTreeMap<String, Known>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -92,16 +66,15 @@ struct ItemObserver(Arc<Cluster>);
 impl CommitObserver for ItemObserver {
     fn committed(&self, session: &SessionId, operations: &[Operation], revision: Revision) {
         let cluster = &self.0;
-        let of_items =
-            |operation: &&Operation| Some(operation.key().collection()) == cluster.items.items.as_ref();
+        let of_items = |operation: &&Operation| is_in(operation.key(), ITEMS);
         for operation in operations {
             if let Operation::Create { key, value, .. } = operation
-                && Some(key.collection()) == cluster.items.claims.as_ref()
+                && is_in(key, CLAIMS)
             {
                 cluster.claimed(session, &claims_in(value), revision);
             }
             if let Operation::Delete { stamp } = operation
-                && Some(stamp.key().collection()) == cluster.items.idle.as_ref()
+                && is_in(stamp.key(), IDLE)
                 && !stamp.key().name().as_str().starts_with(&format!("{session}-"))
             {
                 cluster.counters.add(Counter::SleeperWoken);
@@ -138,8 +111,8 @@ impl Cluster {
     fn filed(&self, id: &str, session: Option<&SessionId>, stage: Stage, list: String, since: Revision) {
         let name = format!("{SET}/{id}");
         let before = match stage {
-            Stage::Gone => self.items.known().remove(&name),
-            stage => self.items.known().insert(name.clone(), Known { since, stage, list }),
+            Stage::Gone => lock(&self.items.known).remove(&name),
+            stage => lock(&self.items.known).insert(name.clone(), Known { since, stage, list }),
         };
         self.count(before.map(|known| known.stage), stage);
         self.recorder.filed(name, session.map(ToString::to_string), stage, since.as_u64());
@@ -149,9 +122,10 @@ impl Cluster {
     fn check_successors(&self, id: &str, value: &[u8]) {
         let is_done = item_in(value).is_some_and(|(stage, _)| stage == Stage::Done);
         let Some(token) = Numbers(value).nth(7).filter(|_| is_done) else { return };
-        let Some(next) = self.items.successors().get(&(id.to_owned(), token)).cloned() else { return };
+        let Some(next) = lock(&self.items.successors).get(&(id.to_owned(), token)).cloned() else { return };
         self.counters.add(Counter::Succeeded);
-        for next in next.iter().filter(|next| !self.items.known().contains_key(&format!("{SET}/{next}"))) {
+        for next in next.iter().filter(|next| !lock(&self.items.known).contains_key(&format!("{SET}/{next}")))
+        {
             self.recorder
                 .violation(format!("{SUCCESSORS_EXIST}: item {id} was completed without adding item {next}"));
         }
@@ -163,7 +137,7 @@ impl Cluster {
         let by_store = self.plan.takes();
         self.counters.add(if by_store { Counter::ChosenByStore } else { Counter::ChosenByWorker });
         for (list, id) in items {
-            let known = self.items.known().get(&format!("{SET}/{id}")).cloned();
+            let known = lock(&self.items.known).get(&format!("{SET}/{id}")).cloned();
             if known.is_some_and(|known| known.list == *list && matches!(known.stage, Stage::Ready { .. })) {
                 self.filed(id, Some(session), Stage::Claimed, list.clone(), revision);
             }
@@ -177,13 +151,13 @@ impl Cluster {
         if self.counters.get(Counter::Lost) > 0 {
             return;
         }
-        let known = self.items.known().clone();
+        let known = lock(&self.items.known).clone();
         let waiting = BTreeSet::from_iter(known.values().filter_map(|known| match known.stage {
             Stage::Ready { from } => Some(Waiting { list: &known.list, is_delayed: from > 0 }),
             _ => None,
         }));
         let taken = claimed.iter().map(|(list, _)| list.as_str());
-        let mut overtaking = self.items.overtaking.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut overtaking = lock(&self.items.overtaking);
         let (by_store, now) = (self.plan.takes(), self.world.now());
         if let Some(list) = overtaking.count(session.as_str(), by_store, now, taken, waiting.into_iter()) {
             self.recorder.violation(format!(
@@ -196,7 +170,7 @@ impl Cluster {
     /// item may be added and claimed again before then.
     fn excuse_holder(&self, id: &str) {
         let name = format!("{SET}/{id}");
-        let known = self.items.known().get(&name).cloned();
+        let known = lock(&self.items.known).get(&name).cloned();
         if let Some(claimed) = known.filter(|known| known.stage == Stage::Claimed) {
             self.recorder.excuse_item(&name, claimed.since.as_u64());
         }
@@ -233,7 +207,7 @@ impl Cluster {
 
     /// Records the differences after a rollback, a loss or an administrator changed the store.
     pub(crate) fn record_items_again(&self) {
-        let (there, known) = (self.items_there(), self.items.known().clone());
+        let (there, known) = (self.items_there(), lock(&self.items.known).clone());
         for id in known.keys().filter_map(|name| name.split_once('/').map(|(_, id)| id)) {
             if !there.contains_key(id) {
                 let revision = self.server.memory().faults().revision(NAMESPACE);
@@ -251,12 +225,12 @@ impl Cluster {
     pub(crate) fn delete_of_work(self: &Arc<Self>, entry: &Entry) {
         let faults = self.server.memory().faults();
         let upto = faults.revision(NAMESPACE).as_u64();
-        if Some(entry.key().collection()) == self.items.items.as_ref() {
+        if is_in(entry.key(), ITEMS) {
             self.excuse_holder(entry.key().name().as_str());
         }
         faults.delete(NAMESPACE, entry.key());
         self.record_items_again();
-        let owner = entry.owner().filter(|_| Some(entry.key().collection()) == self.items.workers.as_ref());
+        let owner = entry.owner().filter(|_| is_in(entry.key(), WORKERS));
         let Some(process) = owner.and_then(|owner| self.steps.process_of(owner)) else { return };
         // Other workers may take the claims of a worker whose entry is gone. If the worker has not
         // noticed long after the faults ended, it never will.

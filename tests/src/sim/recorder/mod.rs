@@ -17,7 +17,7 @@ pub(super) mod steps;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use ha_core::spi::{Revision, SessionId};
+use ha_core::spi::{self, Revision, SessionId};
 use ha_core::{Grant, LossReason, Standing, Token};
 
 use super::counters::{Counter, Counters};
@@ -148,10 +148,6 @@ impl Recorder {
         state.history.push(Record::new(at, node, incarnation, event));
     }
 
-    fn record(&self, process: &Process, event: Event) {
-        self.push(&mut self.state(), &process.name, process.incarnation, event);
-    }
-
     pub(crate) fn number(&self) -> u64 {
         let mut state = self.state();
         state.next += 1;
@@ -160,7 +156,7 @@ impl Recorder {
 
     /// Records an event of `process`.
     pub(crate) fn event(&self, process: &Process, event: Event) {
-        self.record(process, event);
+        self.push(&mut self.state(), &process.name, process.incarnation, event);
     }
 
     /// Records a commit of the store.
@@ -177,24 +173,19 @@ impl Recorder {
     // Nodes and faults
 
     pub(crate) fn started(&self, process: &Process) {
-        self.record(process, Event::Started);
+        self.event(process, Event::Started);
     }
 
-    pub(crate) fn crashed(&self, process: &Process) {
-        self.record(process, Event::Crashed);
-        let mut state = self.state();
-        state.open.retain(|_, open| open.node != process.name || open.incarnation != process.incarnation);
-    }
-
-    /// Records that the process shut down cleanly.
-    pub(crate) fn stopped(&self, process: &Process) {
-        self.record(process, Event::Stopped);
-        let mut state = self.state();
-        state.open.retain(|_, open| open.node != process.name || open.incarnation != process.incarnation);
+    /// Records the end of a process: [`Event::Crashed`], or [`Event::Stopped`] after a clean shutdown.
+    pub(crate) fn exited(&self, process: &Process, how: Event) {
+        self.event(process, how);
+        self.state()
+            .open
+            .retain(|_, open| open.node != process.name || open.incarnation != process.incarnation);
     }
 
     pub(crate) fn frozen(&self, process: &Process, frozen: bool) {
-        self.record(process, if frozen { Event::Frozen } else { Event::Thawed });
+        self.event(process, if frozen { Event::Frozen } else { Event::Thawed });
         if !frozen {
             self.state().healed.insert(process.name.clone(), self.world.now());
         }
@@ -250,13 +241,13 @@ impl Recorder {
 
     pub(crate) fn asked(&self, process: &Process, recipe: Recipe, name: &str) -> u64 {
         let call = self.number();
-        self.record(process, Event::Asked { recipe, name: name.to_owned(), call });
+        self.event(process, Event::Asked { recipe, name: name.to_owned(), call });
         call
     }
 
     pub(crate) fn gave_up(&self, process: &Process, call: u64, reason: &str) {
         self.world.note(call);
-        self.record(process, Event::GaveUp { call, reason: reason.to_owned() });
+        self.event(process, Event::GaveUp { call, reason: reason.to_owned() });
     }
 
     /// Records a grant and follows its deadline. An excused grant is recorded as a call that gave
@@ -301,7 +292,7 @@ impl Recorder {
     /// Records that a grant takes `weight` of the `permits` of a shared lock.
     pub(crate) fn shares(&self, process: &Process, grant: u64, weight: u64, permits: u64) {
         if self.is_known(grant) {
-            self.record(process, Event::Shares { grant, weight, permits });
+            self.event(process, Event::Shares { grant, weight, permits });
         }
     }
 
@@ -364,12 +355,12 @@ impl Recorder {
             return;
         }
         self.ended(number, if by_itself { EndReason::Released } else { EndReason::Lost });
-        self.record(process, Event::LossNoticed { grant: number });
+        self.event(process, Event::LossNoticed { grant: number });
     }
 
     pub(crate) fn released(&self, process: &Process, number: u64) {
         if self.is_known(number) {
-            self.record(process, Event::Released { grant: number });
+            self.event(process, Event::Released { grant: number });
         }
     }
 
@@ -389,7 +380,7 @@ impl Recorder {
     /// Records the attempt number of a claim.
     pub(crate) fn attempt(&self, process: &Process, grant: u64, attempt: u64) {
         if self.is_known(grant) {
-            self.record(process, Event::Attempt { grant, attempt });
+            self.event(process, Event::Attempt { grant, attempt });
         }
     }
 
@@ -398,7 +389,7 @@ impl Recorder {
     pub(crate) fn settling(&self, process: &Process, grant: u64, verdict: Verdict) -> Option<u64> {
         let settlement = self.number();
         self.is_known(grant).then(|| {
-            self.record(process, Event::Settling { grant, settlement, verdict });
+            self.event(process, Event::Settling { grant, settlement, verdict });
             settlement
         })
     }
@@ -406,7 +397,7 @@ impl Recorder {
     /// Records the answer to a settlement.
     pub(crate) fn settled(&self, process: &Process, settlement: Option<u64>, answer: Settlement) {
         if let Some(settlement) = settlement {
-            self.record(process, Event::Settled { settlement, answer });
+            self.event(process, Event::Settled { settlement, answer });
         }
     }
 
@@ -428,11 +419,11 @@ impl Recorder {
     // Elections and sessions
 
     pub(crate) fn observed(&self, process: &Process, observer: u64, name: &str, sight: Sight) {
-        self.record(process, Event::Observed { observer, name: name.to_owned(), sight });
+        self.event(process, Event::Observed { observer, name: name.to_owned(), sight });
     }
 
     pub(crate) fn session(&self, process: &Process, session: &str, ttl: u64) {
-        self.record(process, Event::SessionOpened { session: session.to_owned(), ttl });
+        self.event(process, Event::SessionOpened { session: session.to_owned(), ttl });
     }
 
     // The end of the run
@@ -456,4 +447,9 @@ impl Recorder {
 /// an entry of the grant itself.
 fn is_revoked_with_its_owner(recipe: Recipe) -> bool {
     matches!(recipe, Recipe::Partition | Recipe::Claim)
+}
+
+/// Whether `key` is in the collection with these segments.
+pub(super) fn is_in(key: &spi::Key, segments: &[&str]) -> bool {
+    key.collection().segments().iter().map(spi::Name::as_str).eq(segments.iter().copied())
 }

@@ -3,12 +3,12 @@
 //! In some runs this crashes the assignor right after a step. It also determines which owner loses
 //! its partitions when an administrator deletes an entry, and checks deletions of all partitions.
 
-use super::ONLY_UNUSED_ARE_DELETED;
+use super::{ONLY_UNUSED_ARE_DELETED, is_in};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ha_core::spi::{Collection, Entry, Operation, Revision, SessionId};
+use ha_core::spi::{Entry, Operation, Revision, SessionId};
 
 use crate::history::Event;
 use crate::sim::counters::Counter;
@@ -28,12 +28,8 @@ pub(crate) const ASSIGNED: &[&str] = &["partition", GROUP, "assigned"];
 pub(crate) const ACKS: &[&str] = &["partition", GROUP, "acks"];
 
 /// What the recorder knows about assignors and their sessions.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Steps {
-    plan: Option<Collection>,
-    members: Option<Collection>,
-    assigned: Option<Collection>,
-    acks: Option<Collection>,
     state: Mutex<State>,
 }
 
@@ -52,19 +48,6 @@ struct State {
 pub(crate) struct AssignorCrash {
     pub(crate) step: u64,
     pub(crate) times: u64,
-}
-
-impl Default for Steps {
-    fn default() -> Self {
-        let of = |part| Collection::parse(part).ok();
-        Self {
-            plan: of(PLAN),
-            members: of(MEMBERS),
-            assigned: of(ASSIGNED),
-            acks: of(ACKS),
-            state: Mutex::default(),
-        }
-    }
 }
 
 impl Steps {
@@ -100,16 +83,9 @@ impl Cluster {
     }
 
     fn committed(self: &Arc<Self>, session: &SessionId, operations: &[Operation]) {
-        let is_of = |operation: &Operation, part: &Option<Collection>| {
-            Some(operation.key().collection()) == part.as_ref()
-        };
-        let (mut is_step, mut number) = (false, None);
-        for operation in operations {
-            if is_of(operation, &self.steps.plan) {
-                (is_step, number) = (true, number_of(operation));
-            }
-            is_step |= is_of(operation, &self.steps.assigned);
-        }
+        let of_plan = operations.iter().rfind(|operation| is_in(operation.key(), PLAN));
+        let is_step =
+            of_plan.is_some() || operations.iter().any(|operation| is_in(operation.key(), ASSIGNED));
         if !is_step {
             return;
         }
@@ -117,12 +93,12 @@ impl Cluster {
         let leader = leader.and_then(|entry| entry.owner().map(ToString::to_string));
         // A step of the assignor can delete records too, but never the plan entry.
         let only_deletes = operations.iter().all(|operation| matches!(operation, Operation::Delete { .. }));
-        let has_plan = operations.iter().any(|operation| is_of(operation, &self.steps.plan));
-        if only_deletes && (has_plan || leader.as_deref() != Some(session.as_str())) {
+        if only_deletes && (of_plan.is_some() || leader.as_deref() != Some(session.as_str())) {
             return self.judge_deletion(operations, leader.as_deref());
         }
         let (name, session) = (GROUP.to_owned(), session.to_string());
-        let event = Event::Stepped { name, session: session.clone(), leader, number };
+        let event =
+            Event::Stepped { name, session: session.clone(), leader, number: of_plan.and_then(number_of) };
         self.recorder.stepped(event);
         self.maybe_crash_assignor(&session);
     }
@@ -167,12 +143,12 @@ impl Cluster {
     /// that its session owns. The member need not know yet. `upto` is the step of the plan at the
     /// deletion.
     pub(crate) fn excuse_owner_of(self: &Arc<Self>, deleted: &Entry, upto: u64) {
-        let (collection, member) = (Some(deleted.key().collection()), deleted.key().name().as_str());
-        let steps = &self.steps;
-        let is_of_session = collection == steps.members.as_ref() || collection == steps.acks.as_ref();
+        let key = deleted.key();
+        let member = key.name().as_str();
+        let is_of_session = is_in(key, MEMBERS) || is_in(key, ACKS);
         let is_there = |part| self.stored(part).iter().any(|entry| entry.key().name().as_str() == member);
         let has_no_entries = is_of_session && !is_there(MEMBERS) && !is_there(ACKS);
-        if has_no_entries || collection == steps.assigned.as_ref() {
+        if has_no_entries || is_in(key, ASSIGNED) {
             self.excuse_owner(member, upto);
         }
     }

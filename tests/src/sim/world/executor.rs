@@ -212,7 +212,10 @@ impl World {
             let of_node = |slot: &&mut Option<Task>| slot.as_ref().is_some_and(|task| task.node == node);
             tasks.slots.iter_mut().filter(of_node).filter_map(|slot| slot.as_mut()?.future.take()).collect()
         };
+        // The destructors run on that node.
+        let current = self.current.swap(node, Ordering::Relaxed);
         drop(dropped);
+        self.current.store(current, Ordering::Relaxed);
     }
 
     /// Starts a task on a node.

@@ -7,6 +7,7 @@ use ha_core::spi::Entry;
 
 use super::cluster::{Cluster, NAMESPACE, Process, nanos};
 use super::network::Conditions;
+use crate::history::Event;
 use crate::sim::counters::Counter;
 use crate::sim::defects::StoreBug;
 use crate::sim::plan::FaultKind;
@@ -344,7 +345,7 @@ impl Cluster {
     /// Restarts the node of `process`, which has shut down cleanly.
     pub(crate) fn restart(self: &Arc<Self>, process: &Process) {
         process.link.cut(true, true);
-        self.recorder.stopped(process);
+        self.recorder.exited(process, Event::Stopped);
         self.world.crash(process.node);
         self.ended.add(process);
         let (index, incarnation) = (process.index, process.incarnation + 1);
@@ -369,7 +370,7 @@ impl Cluster {
         self.counters.add(Counter::Crashed);
         // Requests that its destructors send must not leave the machine.
         process.link.cut(true, true);
-        self.recorder.crashed(process);
+        self.recorder.exited(process, Event::Crashed);
         self.world.crash(process.node);
         self.ended.add(process);
         let Some(span) = restart_after else { return };

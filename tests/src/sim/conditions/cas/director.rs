@@ -102,10 +102,8 @@ impl Scene {
             _ => return,
         };
         cluster.counters.add(loss);
-        match self.trouble {
-            Trouble::Overwrite => cluster.exceptions.add(Exception::StateOverwritten),
-            Trouble::LostBase => cluster.exceptions.add(Exception::TokenBaseLost),
-            _ => {}
+        if self.trouble == Trouble::Overwrite {
+            cluster.exceptions.add(Exception::StateOverwritten);
         }
         lock(&self.referee).rolled_back();
     }
@@ -133,6 +131,8 @@ impl Scene {
 
     /// Kills a third of the nodes. The others must expire them, and check X8 meanwhile.
     async fn expect_mass_expiry(&self, cluster: &Arc<Cluster>) {
+        // The bound of X8 is for this cost. The higher one is for the crowd that connects.
+        lock(&self.store).request_cost = Duration::from_millis(10);
         let victims: Vec<Process> = cluster.processes().iter().step_by(3).cloned().collect();
         victims.iter().for_each(|process| cluster.crash(process, None));
         cluster.world.sleep(cluster.plan.ttl * 2).await;
@@ -182,6 +182,8 @@ impl Node {
         if let Some(value) = values.get("value-0").await? {
             drop(values.delete(value.stamp()).await?);
         }
-        leadership.resign().await
+        leadership.resign().await?;
+        // A second term shows that the first has ended.
+        node.election("newcomer")?.campaign().await?.resign().await
     }
 }

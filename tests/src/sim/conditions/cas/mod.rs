@@ -19,6 +19,7 @@ use ha_core::cas::{CasBackend, CasSettings};
 use ha_core::{Coordinator, CoordinatorBuilder, Effect, Error, ErrorKind};
 
 use crate::sim::counters::Counter;
+use crate::sim::exceptions::Exception;
 use crate::sim::plan::{FaultKind, Plan};
 use crate::sim::rules::rules;
 use crate::sim::world::cluster::Cluster;
@@ -68,7 +69,7 @@ enum Trouble {
     Denials,
     /// Only fifty nodes that start together, on a server that needs 20 ms for a swap.
     Crowd,
-    /// Only a hundred nodes that start together, on a server that is slow at everything. Then a third die.
+    /// A hundred nodes start together, on a server that is slow at everything. Then a third die.
     Overload,
 }
 
@@ -164,6 +165,7 @@ impl Node {
             return self.hoard(&node).await;
         }
         if trouble == Trouble::LostBase && self.process.incarnation == 1 {
+            self.exceptions.add(Exception::TokenBaseRaised);
             drop(node.raise_token_base(BASE).await);
         }
         // A node that writes notices a lost state at once, so half of the nodes only renew.

@@ -39,10 +39,6 @@ impl Node {
         }
     }
 
-    fn elected(&self, leadership: &Leadership) {
-        self.own.referee().granted(&self.cluster, &self.process, leadership.grant(), 1);
-    }
-
     /// The second task keeps campaigning while the work of the first one hangs.
     async fn lead_in_two_tasks(&self) -> Result<(), Error> {
         let coordinator = self.connect().await;
@@ -62,7 +58,7 @@ impl Node {
             self.own.referee().begin_waiting(&self.process);
             let leadership = election.campaign().await?;
             self.own.referee().end_waiting(&self.process);
-            self.elected(&leadership);
+            self.own.referee().granted(self, &self.process);
             self.feed(&heartbeats, 8).await;
             if !leadership.is_valid() {
                 self.violation(format_args!(
@@ -101,7 +97,7 @@ impl Node {
         let coordinator = self.connect().await;
         let _guests = self.start_guests(&coordinator);
         let leadership = coordinator.election(NAME)?.campaign().await?;
-        self.elected(&leadership);
+        self.own.referee().granted(self, &self.process);
         self.rest(2_000, 2_000).await;
         leadership.resign().await?;
         for (after, is_withheld) in [(1_000, true), (10_000, false)] {
@@ -139,7 +135,7 @@ impl Node {
         let lead = async {
             let leadership = election.campaign().await?;
             self.own.referee().end_waiting(&self.process);
-            self.elected(&leadership);
+            self.own.referee().granted(self, &self.process);
             leadership.resign().await
         };
         let (led, ()) = tokio::join!(biased; lead, resume);

@@ -1,6 +1,7 @@
 //! The callers of the lock.
 
 use super::{AGREEING_CALLS_SUCCEED, TIMEOUTS_ARE_TRUE};
+use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,11 +34,7 @@ struct Call {
 }
 
 /// A guard of any kind.
-struct Guard {
-    grant: Grant,
-    weight: u64,
-    _held: Box<dyn Send + Sync>,
-}
+type Guard = Box<dyn Deref<Target = Grant> + Send + Sync>;
 
 pub(super) async fn run(load: Arc<Load>, node: &Node) {
     load.referee().begin(room(load.scene));
@@ -127,12 +124,12 @@ impl Node<Caller> {
     async fn disagree(&self) {
         let anchor = Call { weight: 1, ..self.draw_call(Lock::Semaphore(LARGE), Some(FOREVER)) };
         let Ok(Some(anchor)) = self.acquire(&anchor).await else { return };
-        self.own.load.referee().granted(&self.cluster, &self.process, anchor.grant.clone(), anchor.weight);
+        self.own.load.referee().granted(self, &self.process);
         for number in (3..).filter(|number| *number != LARGE).take_while(|_| self.goes_on()) {
             let lock = if number % 10 == 0 { Lock::Mutex } else { Lock::Semaphore(number) };
             drop(self.acquire(&self.draw_call(lock, Some(Duration::from_millis(100)))).await);
             self.rest(20, 200).await;
-            if !anchor.grant.is_valid() {
+            if !anchor.is_valid() {
                 return;
             }
         }
@@ -161,7 +158,7 @@ impl Node<Caller> {
         let Ok(mutex) = self.own.coordinator.mutex(&self.process.name) else { return };
         while self.goes_on() {
             if let Ok(guard) = mutex.acquire().await {
-                self.own.load.referee().granted(&self.cluster, &self.process, guard.grant(), 1);
+                self.own.load.referee().granted(self, &self.process);
                 drop(guard.release().await);
             }
             self.process.link.cut(true, true);
@@ -203,7 +200,7 @@ impl Node<Caller> {
         match answer {
             Ok(guard) => {
                 let guard = guard?;
-                referee.granted(&self.cluster, &self.process, guard.grant.clone(), guard.weight);
+                referee.granted(self, &self.process);
                 return Some(guard);
             }
             Err(error) if error.kind() == ErrorKind::Timeout => {}
@@ -218,38 +215,26 @@ impl Node<Caller> {
 
     async fn acquire(&self, Call { lock, weight, note, timeout }: &Call) -> Result<Option<Guard>, Error> {
         let node = &self.own.coordinator;
-        Ok(match *lock {
-            Lock::Mutex => {
-                let mutex = node.mutex(NAME)?.note(note)?;
-                let guard = match timeout {
-                    Some(timeout) => Some(mutex.acquire_timeout(*timeout).await?),
-                    None => mutex.try_acquire().await?,
-                };
-                guard.map(|guard| Guard::of(guard, 1))
+        let mutex = || node.mutex(NAME)?.note(note);
+        let rw_lock = || node.rw_lock(NAME)?.note(note);
+        let semaphore = |permits| node.semaphore(NAME, permits)?.note(note);
+        Ok(match (*lock, *timeout) {
+            (Lock::Mutex, Some(timeout)) => Some(boxed(mutex()?.acquire_timeout(timeout).await?)),
+            (Lock::Mutex, None) => mutex()?.try_acquire().await?.map(boxed),
+            (Lock::ReadWrite, Some(timeout)) if *weight == 1 => {
+                Some(boxed(rw_lock()?.read_timeout(timeout).await?))
             }
-            Lock::ReadWrite => {
-                let lock = node.rw_lock(NAME)?.note(note)?;
-                match (*weight == 1, timeout) {
-                    (true, Some(timeout)) => Some(Guard::of(lock.read_timeout(*timeout).await?, 1)),
-                    (true, None) => lock.try_read().await?.map(|guard| Guard::of(guard, 1)),
-                    (false, Some(timeout)) => Some(Guard::of(lock.write_timeout(*timeout).await?, WRITER)),
-                    (false, None) => lock.try_write().await?.map(|guard| Guard::of(guard, WRITER)),
-                }
+            (Lock::ReadWrite, None) if *weight == 1 => rw_lock()?.try_read().await?.map(boxed),
+            (Lock::ReadWrite, Some(timeout)) => Some(boxed(rw_lock()?.write_timeout(timeout).await?)),
+            (Lock::ReadWrite, None) => rw_lock()?.try_write().await?.map(boxed),
+            (Lock::Semaphore(of), Some(timeout)) => {
+                Some(boxed(semaphore(of)?.acquire_many_timeout(*weight, timeout).await?))
             }
-            Lock::Semaphore(permits) => {
-                let semaphore = node.semaphore(NAME, permits)?.note(note)?;
-                let guard = match timeout {
-                    Some(timeout) => Some(semaphore.acquire_many_timeout(*weight, *timeout).await?),
-                    None => semaphore.try_acquire_many(*weight).await?,
-                };
-                guard.map(|guard| Guard::of(guard, (*weight).into()))
-            }
+            (Lock::Semaphore(of), None) => semaphore(of)?.try_acquire_many(*weight).await?.map(boxed),
         })
     }
 }
 
-impl Guard {
-    fn of(guard: impl std::ops::Deref<Target = Grant> + Send + Sync + 'static, weight: u64) -> Self {
-        Self { grant: Grant::clone(&guard), weight, _held: Box::new(guard) }
-    }
+fn boxed(guard: impl Deref<Target = Grant> + Send + Sync + 'static) -> Guard {
+    Box::new(guard)
 }

@@ -4,9 +4,10 @@ use super::{HUNG_NODES_DO_NOT_LEAD, OVERTAKING_IS_BOUNDED, ROOM_IS_KEPT, ROOM_IS
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ha_core::Grant;
+use ha_core::defects::Part;
 
-use super::{IDLE_MAX, VACANT_MAX};
+use super::{IDLE_MAX, NAME, VACANT_MAX};
+use crate::sim::grants::Held;
 use crate::sim::world::cluster::{Cluster, Process, nanos};
 
 /// For this long after a change, a request that was under way may follow the number before it.
@@ -16,7 +17,6 @@ const IN_FLIGHT: Duration = Duration::from_millis(200);
 pub(super) struct Referee {
     has_faults: bool,
     room: Room,
-    held: Vec<Held>,
     /// The processes that want a grant, by node.
     waiting: BTreeMap<usize, Waiting>,
     /// The nodes whose work hangs.
@@ -53,12 +53,6 @@ impl Room {
         let is_recent = move |ended: Option<u64>| ended.is_none_or(|ended| now < ended + nanos(IN_FLIGHT));
         self.numbers.iter().filter(move |(_, ended)| is_recent(*ended)).map(|(number, _)| *number)
     }
-}
-
-struct Held {
-    process: Process,
-    grant: Grant,
-    weight: u64,
 }
 
 #[derive(Default)]
@@ -124,12 +118,11 @@ impl Referee {
         }
     }
 
-    pub(super) fn granted(&mut self, cluster: &Cluster, process: &Process, grant: Grant, weight: u64) {
+    pub(super) fn granted(&mut self, cluster: &Cluster, process: &Process) {
         let now = cluster.world.now();
         cluster.world.note(now);
         self.grants += 1;
         self.idle_since = None;
-        self.held.push(Held { process: process.clone(), grant, weight });
         let used = self.used(cluster);
         let room = self.room.recent(now).max().unwrap_or(0);
         if used > room {
@@ -160,9 +153,13 @@ impl Referee {
         overtaken.into_iter().for_each(|text| self.violation(text));
     }
 
-    fn used(&mut self, cluster: &Cluster) -> u64 {
-        self.held.retain(|held| held.grant.is_valid() && !cluster.has_crashed(&held.process));
-        self.held.iter().map(|held| held.weight).sum()
+    fn used(&self, cluster: &Cluster) -> u64 {
+        let weight = |held: &Held| match held.share {
+            Part::Read => 1,
+            Part::Permits { weight, .. } => weight.into(),
+            _ => self.room.numbers[0].0,
+        };
+        cluster.grants.valid(cluster, |object| object.name == NAME).iter().map(weight).sum()
     }
 
     pub(super) fn sample(&mut self, cluster: &Cluster) {

@@ -16,6 +16,7 @@ use super::Owners;
 use crate::sim::counters::Counter;
 use crate::sim::grants::Held;
 use crate::sim::node::Node;
+use crate::sim::recorder::is_in;
 use crate::sim::rules::rules;
 use crate::sim::workload::Ailment;
 use crate::sim::world::cluster::Cluster;
@@ -149,10 +150,9 @@ struct Lists(Arc<Cluster>);
 impl CommitObserver for Lists {
     fn committed(&self, session: &SessionId, operations: &[Operation], _: Revision) {
         let cluster = &self.0;
-        let is_in =
-            |it: &Operation, part| it.key().collection().to_string() == format!("partition/{SET}/{part}");
+        let is_of = |it: &Operation, part| is_in(it.key(), &["partition", SET, part]);
         let added =
-            operations.iter().filter(|it| matches!(it, Operation::Create { .. }) && is_in(it, "names"));
+            operations.iter().filter(|it| matches!(it, Operation::Create { .. }) && is_of(it, "names"));
         for version in added.filter_map(|it| it.key().name().as_str().parse::<u64>().ok()) {
             let list = stored(cluster, "list").remove("version");
             let latest = list.and_then(|it| serde_json::from_slice::<serde_json::Value>(it.value()).ok());
@@ -161,7 +161,7 @@ impl CommitObserver for Lists {
                 format_args!("{OLD_LISTS_ADD_NOTHING}: version {version} is written after {latest:?}"),
             );
         }
-        if operations.iter().any(|it| is_in(it, "numbers")) {
+        if operations.iter().any(|it| is_of(it, "numbers")) {
             cluster.maybe_crash_assignor(session.as_str());
         }
     }

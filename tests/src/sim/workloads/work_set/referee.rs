@@ -112,7 +112,8 @@ pub(super) struct Notes {
 struct Claim {
     payload: u64,
     set: Set,
-    /// The settings at its commit.
+    /// The settings at its commit, until its first handler has ended. A worker can keep the item
+    /// once a limit is lifted.
     settings: Settings,
     period: usize,
     committed: u64,
@@ -187,15 +188,12 @@ impl Referee {
             };
             if let State::Claimed { token } = after.state {
                 // A kept item that moves to another list of its worker is no new claim.
-                let earlier = match before.state {
-                    State::Claimed { token } if !is_rollback => notes.claims.get(&(id.clone(), token)),
-                    _ => None,
-                };
+                let is_move = matches!(before.state, State::Claimed { .. }) && !is_rollback;
                 let claim = Claim {
                     payload: after.payload,
                     set,
-                    settings: earlier.map_or(settings, |claim| claim.settings),
-                    period: earlier.map_or(notes.periods.len().saturating_sub(1), |claim| claim.period),
+                    settings: if is_move { Settings::default() } else { settings },
+                    period: notes.periods.len().saturating_sub(1),
                     committed: self.now(),
                     is_prefetched: self.sees_attempts(set) && set.is_prefetched(self, token),
                     cancelled: None,
@@ -527,6 +525,7 @@ impl Drop for Handler {
     fn drop(&mut self) {
         let (referee, notes) = (&self.referee, &mut *self.referee.notes());
         notes.handlers.remove(&self.number);
+        notes.claims.entry(self.claim.clone()).and_modify(|claim| claim.settings = Settings::default());
         referee.count_if(!self.grant.is_valid(), Counter::LostWhileHeld);
         let cancelled =
             notes.claims.get(&self.claim).filter(|it| !it.is_restored).and_then(|it| it.cancelled);
