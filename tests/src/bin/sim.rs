@@ -1,6 +1,6 @@
 //! Runs seeds of the simulation: `cargo xtask sim --help`.
 
-#![expect(clippy::print_stdout, reason = "a command line program")]
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line program")]
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -32,6 +32,9 @@ Runs the recipes in a simulated world, where a seed decides everything.
 
 A batch fails if a seed violates an invariant. A batch of 1,000 seeds or more also fails if some
 kind of fault never happened.";
+
+/// The files that name the defects.
+const DEFECTS: &str = "ha-core/src/defects.rs and tests/src/sim/defects.rs";
 
 /// The shortest span of a run. Everything has to end in its last third, and a session lives for up
 /// to five seconds.
@@ -99,11 +102,13 @@ fn parse() -> Result<Option<Arguments>, String> {
             "rules" => parsed.command = Command::Rules,
             "--defect" => {
                 let name = value()?;
-                parsed.settings.defect = Some(
-                    Defect::named(&name).ok_or(format!("no defect {name:?}; `sim defects` lists them"))?,
-                );
+                let defect = Defect::named(&name).ok_or(format!("no defect {name:?}; see {DEFECTS}"))?;
+                parsed.settings.defect = Some(defect);
             }
             "--recipe" => parsed.batch.subjects = vec![named(&value()?, Subject::ALL)?],
+            "--with" if !parsed.conditions.is_empty() => {
+                return Err("--with twice: a run has one condition".into());
+            }
             "--with" => match value()?.as_str() {
                 "all" => parsed.conditions = Subject::CONDITIONS.to_vec(),
                 name => parsed.conditions = vec![named(name, Subject::CONDITIONS)?],
@@ -125,10 +130,21 @@ fn complete(mut parsed: Arguments) -> Result<Arguments, String> {
     if parsed.sample.is_some() && (!plants || parsed.settings.defect.is_some()) {
         return Err("--sample chooses among all defects; use it with `defects`, and without --defect".into());
     }
+    if parsed.history && parsed.seed.is_none() {
+        return Err("--history needs --seed".into());
+    }
+    if parsed.seed.is_some() && (parsed.digest || parsed.count.is_some()) {
+        return Err("--count and --digest are for a batch; begin it with --from instead of --seed".into());
+    }
+    if parsed.count == Some(0) {
+        return Err("--count 0 would check nothing".into());
+    }
     if !parsed.conditions.is_empty() {
         match parsed.batch.subjects[..] {
-            _ if plants => return Err("defects with --with: use --defect NAME instead".into()),
-            [one] if !one.can_be_guest() => return Err(format!("--with needs a recipe, not {}", one.name())),
+            _ if plants => return Err("defects with --with: leave out `defects`, and use --defect".into()),
+            [one] if !one.can_be_guest() => {
+                return Err(format!("{} cannot run under a condition", one.name()));
+            }
             [_] => {}
             _ => parsed.batch.subjects = Subject::RECIPES.to_vec(),
         }
@@ -178,11 +194,20 @@ fn main() -> ExitCode {
         (Command::Defects, _) => defects(&arguments),
         (Command::Overlaps, _) => overlaps(&arguments.batch),
         (Command::Rules, _) => {
-            Rule::all().for_each(|rule| println!("{rule} ({:?}): {}", rule.scope, rule.sentence.trim()));
+            list_rules();
             true
         }
     };
     if fine { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Lists the rules by their letters, and then by their numbers.
+fn list_rules() {
+    let mut rules = Vec::from_iter(Rule::all());
+    rules.sort_by_key(|rule| (rule.id.trim_end_matches(char::is_numeric), rule.id.len(), rule.id));
+    for rule in rules {
+        println!("{rule} ({:?}): {}", rule.scope, rule.sentence.trim());
+    }
 }
 
 /// Replays one seed.
@@ -190,11 +215,14 @@ fn one(arguments: &Arguments, seed: u64) -> bool {
     let mut fine = true;
     for (subject, settings, name) in arguments.runs() {
         let report = run(subject, seed, settings);
+        let verdict = if report.violations.is_empty() { "passes" } else { "fails" };
         if arguments.history {
             // Ignore errors, because a reader such as `head` may close the pipe.
             report.history.write_json_lines(std::io::stdout().lock()).unwrap_or_default();
+            eprintln!("{name} {verdict}: {report}");
+        } else {
+            println!("{name} {verdict}: {report}");
         }
-        println!("{name} {report}");
         fine &= report.violations.is_empty();
     }
     fine
@@ -205,13 +233,14 @@ fn many(arguments: &Arguments) -> bool {
     let span = arguments.settings.span;
     let span =
         if span == Settings::default().span { String::new() } else { format!(" --span {}", span.as_secs()) };
+    let defect = arguments.settings.defect.map(|defect| format!(" --defect {defect}")).unwrap_or_default();
     for (subject, settings, name) in arguments.runs() {
         let outcome = batch::run_all(&arguments.batch, subject, settings);
         let from = arguments.batch.from;
         println!("{name}: {} seeds from {from}, {} failed", outcome.seeds, outcome.failed.len());
         for report in outcome.failed.iter().take(10) {
             print!("{report}");
-            print_replay(arguments, &format!("--recipe {name} --seed {}{span}", report.seed));
+            print_replay(arguments, &format!("--recipe {name} --seed {}{span}{defect}", report.seed));
         }
         for counter in &outcome.missing {
             println!("  never happened: {}", counter.text());
@@ -245,9 +274,13 @@ fn defects(arguments: &Arguments) -> bool {
         }
     }
     println!("\n{caught} caught, {} not caught", missed.len());
+    let recipe = match arguments.batch.subjects[..] {
+        [one] => format!(" --recipe {}", one.name()),
+        _ => String::new(),
+    };
     for defect in &missed {
         let Batch { from, count, .. } = arguments.batch;
-        print_replay(arguments, &format!("defects --defect {defect} --from {from} --count {count}"));
+        print_replay(arguments, &format!("defects{recipe} --defect {defect} --from {from} --count {count}"));
     }
     missed.is_empty()
 }

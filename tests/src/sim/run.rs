@@ -119,7 +119,11 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     drop(workloads);
     violations.extend(end_run().map(|statement| format!("{ASSERTIONS_HOLD}: {statement}, at the end")));
     let mut broken = BTreeSet::new();
-    violations.retain(|text| Rule::of(text).is_none_or(|rule| rule.scope >= scope && broken.insert(rule.id)));
+    violations.retain(|text| {
+        // A rule that is not listed has no scope, even if it has taken the id of another.
+        let listed = Rule::all().find(|rule| text.starts_with(&format!("{rule}:")));
+        listed.is_none_or(|rule| rule.scope >= scope && broken.insert(rule.id))
+    });
     Report { violations, ..report }
 }
 
