@@ -178,9 +178,12 @@ fn the_log_stays_bounded_and_a_watch_that_it_has_left_behind_gets_a_snapshot() {
         let watching = open(&format!("mysql://app@{}/app?timeout=10m", proxy.address())).await.unwrap();
         let mut watch = watching.watch(WatchTarget::Entry(key("early")));
         assert!(matches!(watch.next().await, Some(WatchEvent::Snapshot { .. })));
+        proxy.hold(Direction::ToServer);
         let writer = open(&server.url()).await.unwrap();
         let mut stamp = write(&*writer, put("busy")).await;
-        proxy.hold(Direction::ToServer);
+        // A call that still waits in the server would report the next change.
+        until(&server, "sum(command <> 'Sleep') = 0 from information_schema.processlist where user = 'app'")
+            .await;
         write(&*writer, put("early")).await;
         // This stands for as many commits.
         server.sql("update app.hatk_space set revision = revision + 5000");
