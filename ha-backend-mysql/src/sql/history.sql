@@ -10,10 +10,11 @@ create procedure hatk_witness_v2(with_tables boolean, out server varbinary(1024)
     out installed bigint) sql security invoker
 begin
     set server = concat_ws(' ', @@server_id, @@hostname, @@port, @@datadir);
-    -- This is slow to read, and no connection outlives its server.
+    -- This is slow to read, and no connection outlives its server. The global status has the same value,
+    -- but sums over all connections under one lock. A crowd that connects would then never get through.
     if @hatk_started is null then
         select unix_timestamp() - variable_value into @hatk_started
-        from /*!80000 performance_schema.global_status */ /*M! information_schema.global_status */
+        from /*!80000 performance_schema.session_status */ /*M! information_schema.session_status */
         where variable_name = 'Uptime';
     end if;
     set started = @hatk_started;

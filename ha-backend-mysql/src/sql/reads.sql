@@ -167,6 +167,13 @@ begin
     else
         select '', '' limit 0;
     end if;
-    show global status where variable_name in ('slaves_connected', 'rpl_semi_sync_source_clients',
-        'rpl_semi_sync_master_clients', 'wsrep_cluster_state_uuid');
+    -- MySQL has these only with a plugin. As in `hatk_witness_v2`, the session's status is the cheap one.
+    if /*M! true or */ exists (
+        select 1 from information_schema.plugins where plugin_name = 'wsrep' or plugin_name like 'rpl_semi_sync%'
+    ) then
+        show session status where variable_name in ('slaves_connected', 'rpl_semi_sync_source_clients',
+            'rpl_semi_sync_master_clients', 'wsrep_cluster_state_uuid');
+    else
+        select '', '' limit 0;
+    end if;
 end;
