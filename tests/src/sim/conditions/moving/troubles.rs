@@ -137,7 +137,8 @@ impl Operator {
             }
             self.cluster.counters.add(Counter::AdviceFollowed);
             // Nodes have written to the target while it had forgotten the move, and the error says so.
-            self.stores.referee().has_rolled_back |= advice.contains("which deletes that data");
+            let losses = ["which deletes that data", "if that store has lost its data"];
+            self.stores.referee().has_rolled_back |= losses.iter().any(|loss| advice.contains(loss));
             let following = within(&*process.runtime, PATIENCE * 2, Box::pin(self.take(&advice, process)));
             match following.await.ok_or_else(|| format!("{ADVICE_HELPS}: the last command does not end"))? {
                 Some(Ok(())) if self.has_ended() => return Ok(()),
