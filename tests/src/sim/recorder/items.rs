@@ -207,7 +207,8 @@ impl Cluster {
 
     /// Records the differences after a rollback, a loss or an administrator changed the store.
     pub(crate) fn record_items_again(&self) {
-        let (there, known) = (self.items_there(), lock(&self.items.known).clone());
+        let there = self.items_there();
+        let known = lock(&self.items.known).clone();
         for id in known.keys().filter_map(|name| name.split_once('/').map(|(_, id)| id)) {
             if !there.contains_key(id) {
                 let revision = self.server.memory().faults().revision(NAMESPACE);
@@ -230,8 +231,10 @@ impl Cluster {
         }
         faults.delete(NAMESPACE, entry.key());
         self.record_items_again();
-        let owner = entry.owner().filter(|_| is_in(entry.key(), WORKERS));
-        let Some(process) = owner.and_then(|owner| self.steps.process_of(owner)) else { return };
+        if !is_in(entry.key(), WORKERS) {
+            return;
+        }
+        let Some(process) = entry.owner().and_then(|owner| self.steps.process_of(owner)) else { return };
         // Other workers may take the claims of a worker whose entry is gone. If the worker has not
         // noticed long after the faults ended, it never will.
         let late = self.recorder.start()
