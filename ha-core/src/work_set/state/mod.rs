@@ -364,7 +364,7 @@ impl State {
             CONTROL_WATCH => {
                 if core.control.apply(event) {
                     core.on_settings_changed();
-                    claiming.claimer.on_settings_changed(out);
+                    claiming.claimer.on_settings_changed(core, out);
                 }
                 finishing.on_control_changed(core);
             }

@@ -24,6 +24,7 @@ crate::case::cases! {
     kept_items_are_cancelled_removed_replaced_and_postponed { guarantee: "G366" }
     an_item_is_replaced_only_after_the_poll_that_runs { guarantee: "G366" }
     a_pause_a_drain_a_limit_and_a_shutdown_give_kept_items_back { guarantee: "G366", needs: [COLLECTIONS] }
+    a_new_rate_gets_no_claim_for_the_room_that_a_poll_has_taken { guarantee: "G366" }
     a_deadline_applies_to_each_poll_and_not_between_them { guarantee: "G366" }
     a_kept_item_holds_its_key_until_it_is_cancelled { guarantee: "G366" }
     a_worker_whose_handlers_hang_gives_its_due_items_back { guarantee: "G366" }
@@ -211,6 +212,21 @@ async fn a_pause_a_drain_a_limit_and_a_shutdown_give_kept_items_back(cx: Context
         drop(steer.resume(NAME).await.unwrap());
         watched.set_max_running(None).await.unwrap();
     }
+}
+
+async fn a_new_rate_gets_no_claim_for_the_room_that_a_poll_has_taken(cx: Context) {
+    let (node, producer) = (cx.node("node").await, cx.node("producer").await);
+    add(&work(&producer), 1).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&node).keep(1), 1);
+    let poll = kept_poll(&mut handlers).await;
+    work(&producer).set_rate_limit("100/1s".parse().ok()).await.unwrap();
+    assert!(work(&producer).add("next", &1).await.unwrap().is_new());
+    handlers.assert_none_begins("a second handler").await;
+    // A claim would use the rate now, and its item would start later.
+    cx.until("the item is unclaimed", 5, async || counts(&work(&producer)).await == [1, 1, 0, 0]).await;
+    poll.finish();
+    assert_eq!(handlers.next().await.attempt.id(), "next");
 }
 
 async fn a_deadline_applies_to_each_poll_and_not_between_them(cx: Context) {

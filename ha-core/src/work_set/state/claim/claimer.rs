@@ -155,10 +155,15 @@ impl Claimer {
         }
     }
 
-    pub(crate) fn on_settings_changed(&mut self, out: &mut Outputs) {
+    pub(crate) fn on_settings_changed(&mut self, core: &Core, out: &mut Outputs) {
         self.search.discard();
         self.throttle.restart();
         self.throttle.unwatch(out);
+        if core.control.settings().has_limit() {
+            // Polls of kept items may have taken the room that these callers have asked for. An item
+            // would then start later than its claim, and exceed the rate. So they ask again.
+            self.answer_where(|want| want.waits && want.policy.keep > 0, nothing, out);
+        }
     }
 
     pub(crate) fn check_invariants(&self, core: &Core) {
@@ -453,7 +458,7 @@ impl Claimer {
         let settings = settings.entries().first();
         if core.control.on_read(settings) {
             core.on_settings_changed();
-            self.on_settings_changed(out);
+            self.on_settings_changed(core, out);
         }
         if planted(Bug::NewLimitMissed) {
             return false;
