@@ -26,7 +26,7 @@ rules! {
     I1 PUBLICATIONS_ARE_WHOLE: OneStore,
     /// A watcher never gets an older value, unless the store has lost commits (G409).
     I2 VALUES_DO_NOT_GO_BACK: OneStore,
-    /// Once a call has returned, a listing shows its change (G408).
+    /// Once a call has returned, a listing shows its change, except in a shutdown (G408, G410).
     I3 LISTINGS_SHOW_CALLS: OneStore,
     /// At the end, each view is current and has the latest entries of the living nodes (G409,
     /// G411).
@@ -165,8 +165,9 @@ impl Node<Publisher> {
         });
         let shown = listed.iter().find(|entry| entry.key() == key).map(Version::of);
         let wanted = self.own.truth.of(&self.process).get(key).copied();
-        // The session may have ended since the call.
-        if shown != wanted && !listed.is_empty() && !self.has_lost_commits() {
+        // The session may have ended since the call. In a shutdown, a call publishes nothing (G410).
+        let may_lack_it = listed.is_empty() || self.process.stop.is_cancelled() || self.has_lost_commits();
+        if shown != wanted && !may_lack_it {
             self.report(&format!(
                 "{LISTINGS_SHOW_CALLS}: a listing has {shown:?} of {key}, after a call for {wanted:?}"
             ));
