@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use futures_util::future::join;
 use ha_core::registry::{Change, Entry, Registry};
 
@@ -45,10 +46,10 @@ const KEYS: u64 = 6;
 /// The usual size of a value. Three fit on a page.
 const VALUE_BYTES: usize = 1_200;
 
-/// The process and the version that a value names.
+/// The publisher and the version that a value names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Version {
-    process: u64,
+    publisher: u64,
     number: u64,
 }
 
@@ -56,11 +57,11 @@ impl Version {
     fn of(entry: &Entry) -> Self {
         let mut numbers = entry.text().unwrap_or_default().splitn(3, ' ').map(str::parse);
         let mut next = || numbers.next().and_then(Result::ok).unwrap_or(u64::MAX);
-        Self { process: next(), number: next() }
+        Self { publisher: next(), number: next() }
     }
 
     fn value(self, bytes: usize) -> String {
-        format!("{} {} {}", self.process, self.number, "x".repeat(bytes))
+        format!("{} {} {}", self.publisher, self.number, "x".repeat(bytes))
     }
 }
 
@@ -100,7 +101,10 @@ impl Workload for Truth {
     }
 
     async fn serve(self: Arc<Self>, node: Node, coordinator: Coordinator) -> Result<(), Error> {
-        let node = node.with(Publisher { truth: self, registry: coordinator.registry(NAME)? });
+        self.change(&node.process, Entries::clear);
+        let registry = coordinator.registry(NAME)?;
+        let node =
+            node.with(Publisher { truth: self, number: node.recorder.number(), registry, coordinator });
         node.spawn(node.clone().watch());
         node.spawn(node.clone().check_the_end());
         node.publish().await;
@@ -108,10 +112,13 @@ impl Workload for Truth {
     }
 }
 
+/// One coordinator of a process. A host may replace it with another.
 #[derive(Clone)]
 struct Publisher {
     truth: Arc<Truth>,
+    number: u64,
     registry: Registry,
+    coordinator: Coordinator,
 }
 
 impl Node<Publisher> {
@@ -160,13 +167,12 @@ impl Node<Publisher> {
     /// Checks I3.
     async fn check_listing(&self, key: &str) {
         let Ok(mut listed) = self.own.registry.list("").await else { return };
-        listed.retain(|it| {
-            it.node() == self.process.name && Version::of(it).process == self.process.incarnation
-        });
+        listed.retain(|it| it.node() == self.process.name && Version::of(it).publisher == self.own.number);
         let shown = listed.iter().find(|entry| entry.key() == key).map(Version::of);
         let wanted = self.own.truth.of(&self.process).get(key).copied();
         // The session may have ended since the call. In a shutdown, a call publishes nothing (G410).
-        let may_lack_it = listed.is_empty() || self.process.stop.is_cancelled() || self.has_lost_commits();
+        let is_shutting_down = self.own.coordinator.shutting_down().now_or_never().is_some();
+        let may_lack_it = listed.is_empty() || is_shutting_down || self.has_lost_commits();
         if shown != wanted && !may_lack_it {
             self.report(&format!(
                 "{LISTINGS_SHOW_CALLS}: a listing has {shown:?} of {key}, after a call for {wanted:?}"
@@ -191,7 +197,7 @@ impl Node<Publisher> {
             let new = Version::of(entry);
             self.world.note(new.number);
             let old = nodes.entry(entry.node().into()).or_default().insert(entry.key().into(), new);
-            if old.is_some_and(|old| old.process == new.process && old.number > new.number)
+            if old.is_some_and(|old| old.publisher == new.publisher && old.number > new.number)
                 && !self.has_lost_commits()
             {
                 self.report(&format!(
@@ -210,7 +216,7 @@ impl Node<Publisher> {
                 self.report(&format!("{ENTRIES_LAST}: {what} has vanished without a fault"));
             }
             let is_alone =
-                nodes[lost.node()].values().any(|other| other.process == Version::of(lost).process);
+                nodes[lost.node()].values().any(|other| other.publisher == Version::of(lost).publisher);
             if is_alone && !self.was_rolled_back() {
                 self.report(&format!(
                     "{PUBLICATIONS_ARE_WHOLE}: {what} has vanished without the other entries"
@@ -261,7 +267,7 @@ impl Node<Publisher> {
     }
 
     fn version(&self, number: u64) -> Version {
-        Version { process: self.process.incarnation, number }
+        Version { publisher: self.own.number, number }
     }
 
     fn was_rolled_back(&self) -> bool {
