@@ -99,7 +99,8 @@ pub struct Txn {
     guards: Vec<Guard>,
     operations: Vec<Operation>,
     reads: Vec<ReadBack>,
-    granting: bool,
+    /// `None` if the operations decide.
+    granting: Option<bool>,
     lasting: bool,
     history: Option<u64>,
     take: Option<Take>,
@@ -179,7 +180,14 @@ impl Txn {
     /// item. The store rejects it during a hold. A transaction that creates a session-owned entry
     /// is rejected then even without this mark.
     pub fn granting(mut self) -> Self {
-        self.granting = true;
+        self.granting = Some(true);
+        self
+    }
+
+    /// Marks a transaction whose session-owned entries grant nothing, so the store accepts it during
+    /// a hold.
+    pub(crate) fn granting_nothing(mut self) -> Self {
+        self.granting = Some(false);
         self
     }
 
@@ -262,13 +270,14 @@ impl Txn {
         self.take.as_ref()
     }
 
-    /// Whether the store must reject it during a hold. That is so if it creates a session-owned
-    /// entry, has a take, or is marked as granting.
+    /// Whether the store must reject it during a hold. That is so if it has a take, is marked as
+    /// granting, or creates a session-owned entry. The toolkit exempts a few entries that grant
+    /// nothing, so call this instead of examining the operations.
     #[must_use]
     pub fn is_granting(&self) -> bool {
-        self.granting
-            || self.take.is_some()
-            || self.operations.iter().any(|op| matches!(op, Operation::Create { owned: true, .. }))
+        let creates_owned =
+            || self.operations.iter().any(|op| matches!(op, Operation::Create { owned: true, .. }));
+        self.take.is_some() || self.granting.unwrap_or_else(creates_owned)
     }
 
     /// Whether it may change a persistent entry, so that its effect can outlive a lost session.

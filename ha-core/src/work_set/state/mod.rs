@@ -485,9 +485,18 @@ impl State {
         }
     }
 
-    /// The process joins the workers once a part has to write.
+    /// The process joins the workers once a part has to write. A join grants nothing, so a hold
+    /// delays only a process that would have to wait for its claims anyway.
     fn join(&self, context: &Context<'_>) -> Option<(Joining, Txn)> {
-        if !self.core.may_join() || !self.parts.all().iter().any(|part| part.has_to_write(&self.core)) {
+        if self.core.workers.has_joined() {
+            return None;
+        }
+        let has_to_write = if self.core.session.is_on_hold() {
+            self.parts.producing.has_to_write(&self.core)
+        } else {
+            self.parts.all().iter().any(|part| part.has_to_write(&self.core))
+        };
+        if !has_to_write {
             return None;
         }
         let claims = !self.parts.claiming.claimer.is_empty();

@@ -17,6 +17,7 @@ crate::case::cases! {
     claims_that_were_not_forgotten_stay { guarantee: "G204", needs: [RECONCILIATION] }
     a_completion_that_was_forgotten_is_made_again { guarantee: "G204", needs: [RECONCILIATION] }
     nothing_is_claimed_before_the_hold_is_over { guarantee: "G204", needs: [RECONCILIATION] }
+    a_new_process_adds_during_the_hold { guarantee: "G419", needs: [RECONCILIATION] }
 }
 
 async fn claims_that_were_forgotten_are_lost_at_once(cx: Context) {
@@ -93,6 +94,17 @@ async fn a_completion_that_was_forgotten_is_made_again(cx: Context) {
     assert!(again.token() > claims[0].token());
     assert!(again.complete("second").await.unwrap().is_applied());
     assert!(claims[1].complete(&()).await.unwrap().is_applied());
+}
+
+async fn a_new_process_adds_during_the_hold(cx: Context) {
+    let _early = cx.node("early").await;
+    cx.inject(Fault::Record).await;
+    cx.inject(Fault::Forget(cx.ttl() * 60)).await;
+    let producer = cx.node("producer").await;
+    let work = work(&producer);
+    cx.within("the items are added", 20, add(&work, 2)).await;
+    assert!(cx.within("one is cancelled", 20, work.cancel("i-00001")).await.is_ok());
+    refused(work.claim(1).await, ErrorKind::Recovering);
 }
 
 async fn nothing_is_claimed_before_the_hold_is_over(cx: Context) {

@@ -118,7 +118,7 @@ impl Reserver {
         let key = starved.clone();
         self.defeats.remove(&key);
         let txn = Txn::new().create_owned(reservation.clone(), key.as_str().to_owned(), Naming::Reusable);
-        Some((Step::Reserve(key), txn))
+        Some((Step::Reserve(key), txn.granting_nothing()))
     }
 
     pub(crate) fn on_reply(&mut self, step: Step, reply: Reply, now: Instant) {

@@ -183,11 +183,6 @@ impl Core {
         }
     }
 
-    /// Whether the process could join the workers now. During a hold the parts can still read.
-    pub(super) fn may_join(&self) -> bool {
-        !self.workers.has_joined() && !self.session.is_on_hold()
-    }
-
     /// Builds the request that joins the workers, and reads the settings.
     pub(super) fn join(&self, claims: bool, context: &Context<'_>) -> Option<(Joining, Txn)> {
         let (joining, txn) = self.workers.join(self.session.id()?, claims, context);

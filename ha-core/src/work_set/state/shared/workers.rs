@@ -101,7 +101,7 @@ impl Workers {
         let name = unique_name(session, context);
         let record = Worker { claims, keeping: self.keeping, ..Worker::default() };
         let txn = Txn::new().create_owned(self.collection.key(name.clone()), record.encode(), Naming::Unique);
-        (Joining { name, record }, txn)
+        (Joining { name, record }, txn.granting_nothing())
     }
 
     pub(crate) fn on_joined(&mut self, joining: Joining, committed: Committed, settings: Option<Stamp>) {
