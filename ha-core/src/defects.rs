@@ -174,6 +174,14 @@ defects! {
     DeletedBesideItems,
     /// A worker claims more items however many results wait to be stored.
     ClaimsOutrunResults,
+    /// A worker counts the outage that ended its own session as a death.
+    OutageCounted,
+    /// A result that waits for the store is dropped with the session.
+    ResultEndsWithSession,
+    /// The verdict of a former session is stored although another worker has claimed the item.
+    TakenItemSettled,
+    /// The verdict of a former session is stored although a later attempt has ended.
+    LateResultStored,
 
     // The keys of work-sets.
     /// An item with a key goes into a list although an earlier item of its key is open.

@@ -14,6 +14,18 @@ pub(crate) struct Outage {
     pub(crate) ended: Instant,
 }
 
+impl Outage {
+    /// When the other nodes that had this outage have probably reconnected too.
+    ///
+    /// That takes as long as the outage, within limits. Nodes retry less often the longer an outage
+    /// lasts. The longest pause of 2 s can follow an attempt that has hung for as long.
+    pub(crate) fn others_return_by(self) -> Instant {
+        const SHORTEST: Duration = Duration::from_secs(1);
+        const LONGEST: Duration = Duration::from_secs(4);
+        self.ended + self.ended.saturating_since(self.began).clamp(SHORTEST, LONGEST)
+    }
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Outages(Mutex<State>);
 

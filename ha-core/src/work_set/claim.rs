@@ -110,11 +110,16 @@ impl<T> Claim<T> {
     /// Of all attempts to complete an item, at most one is `Applied`. Only the latest claim can
     /// change the item.
     ///
+    /// After a broken connection the request is retried until it is applied or the session ends. The
+    /// process then keeps the result, and stores it in its next session. It drops the result if the
+    /// item has changed by then, or another attempt has begun.
+    ///
     /// # Errors
-    /// * `Unavailable`: nothing was done, and the claim is still held. Try again.
     /// * An error with effect [`Unknown`](crate::Effect::Unknown), after a lost session or a
-    ///   rollback of the store: the completion may have been applied. [`get`](super::WorkSet::get)
-    ///   shows it.
+    ///   rollback of the store: the completion may have been applied, or may be later.
+    ///   [`wait_for`](super::WorkSet::wait_for) shows it.
+    /// * `Unavailable` if the store [is full](crate::Error::is_store_full): nothing was done, and the
+    ///   claim is still held. Try again.
     /// * `TooLarge` or `InvalidInput` for a result that cannot be stored. Nothing was done.
     ///
     /// After a shutdown the claim is [`Stale`](Settled::Stale), which is not an error.
@@ -165,11 +170,11 @@ impl<T> Claim<T> {
     /// `reason` is stored in its alternate form (`{:#}`), so an error of `anyhow` keeps its causes.
     ///
     /// The grant ends at once. After a broken connection the request is retried until it is applied
-    /// or the session ends, which also ends the claim.
+    /// or the session ends. The failure is then kept, like the result of [`complete`](Self::complete).
     ///
     /// # Errors
     /// `SessionLost` or `Recovering` with effect [`Unknown`](crate::Effect::Unknown): the failure
-    /// may have been recorded. The item is retried in any case.
+    /// may have been recorded, or may be later. The item is retried in any case.
     ///
     /// After a shutdown the claim is [`Stale`](Settled::Stale), which is not an error.
     ///
@@ -456,7 +461,14 @@ impl Ticket {
     }
 
     pub(super) fn ending(&self, verdict: Verdict) -> Ending {
-        Ending { claim: self.claim, id: self.id.clone(), verdict }
+        // A runner polls a handler only while its claim is valid.
+        let is_late = !self.policy.has_runner && verdict != Verdict::Return && self.has_run_out();
+        Ending { is_late, ..Ending::new(self.claim, self.id.clone(), verdict) }
+    }
+
+    /// Whether the session or the deadline of the claim has ended.
+    fn has_run_out(&self) -> bool {
+        !self.grant.life().lasting().is_valid() || self.grant.loss() == Some(LossReason::Overdue)
     }
 
     /// Fails unless the claim belongs to `engine`. In another engine its number means another

@@ -255,7 +255,7 @@ struct Rest {
     /// The lists of all kinds, and the dead letters.
     lists: Vec<Entry>,
     tallies: Vec<Entry>,
-    /// The settings, the records of claims and cancellations, and the pause.
+    /// The settings, the records of claims, cancellations and outages, and the pause.
     settings: Vec<Entry>,
 }
 
@@ -270,7 +270,8 @@ impl Rest {
             lists.extend(reading.all(collection).await?);
         }
         let mut settings = Vec::new();
-        for key in [&layout.settings, &layout.cancellations, &standing_key(Kind::WorkSet, name)] {
+        let pause = standing_key(Kind::WorkSet, name);
+        for key in [&layout.settings, &layout.cancellations, &layout.outlived, &pause] {
             settings.extend(reading.one(key).await?);
         }
         settings.extend(reading.all(layout.ledger.collection()).await?);

@@ -12,6 +12,8 @@ const ATTEMPTS_MAX: usize = 5;
 const BYTES_MAX: usize = 4 * 1024;
 /// The record keeps more of the latest reason.
 const REASON_CHARS: usize = 200;
+/// The reason of an attempt that ended with [`AttemptEnd::Outage`].
+pub(super) const OUTAGE: &str = "the worker lost its connection to the store";
 
 /// An attempt that did not complete its item.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +23,8 @@ pub struct PastAttempt {
     pub number: u32,
     /// When the attempt ended, or when another worker found it abandoned.
     pub time: Timestamp,
-    /// The node of the worker. `None` if the worker died, because its name ends with its session.
+    /// The node of the worker. `None` if another worker found the attempt abandoned, because a name
+    /// ends with its session.
     pub node: Option<String>,
     /// The session of the worker.
     pub session: String,
@@ -42,6 +45,9 @@ pub enum AttemptEnd {
     Postponed,
     /// The worker died, or did not settle the claim in time.
     Abandoned,
+    /// The worker lost its session and lived on, as in an outage of the store. That counts neither as
+    /// a failure nor as an abandoned claim.
+    Outage,
     /// A later release recorded an outcome that this release does not know.
     #[serde(other)]
     Unknown,
@@ -76,8 +82,24 @@ impl History {
         Self(serde_json::to_string(&attempts).unwrap_or_default())
     }
 
-    /// Returns the history with a further attempt, and without those that no longer fit. Postponed
-    /// attempts go first.
+    /// Turns the deaths of workers that have outlived their sessions into outages. Returns their number.
+    pub(super) fn excuse(&mut self, has_outlived: impl Fn(&str) -> bool) -> u32 {
+        let mut attempts = self.attempts();
+        let deaths = attempts.iter_mut().filter(|it| it.end == AttemptEnd::Abandoned && it.node.is_none());
+        let mut count = 0;
+        for attempt in deaths.filter(|it| has_outlived(&it.session)) {
+            attempt.end = AttemptEnd::Outage;
+            OUTAGE.clone_into(&mut attempt.reason);
+            count += 1;
+        }
+        if count > 0 {
+            *self = Self::of_newest(&attempts);
+        }
+        count
+    }
+
+    /// Returns the history with a further attempt, and without those that no longer fit. Attempts that
+    /// count against nothing go first.
     pub(super) fn with(&self, number: u32, occasion: Occasion<'_>, end: AttemptEnd, reason: &str) -> Self {
         let latest = PastAttempt {
             number,
@@ -90,10 +112,16 @@ impl History {
         let mut attempts: Vec<_> = [latest].into_iter().chain(self.attempts()).collect();
         if attempts.len() > ATTEMPTS_MAX {
             // An item that is postponed often must not lose the record of its failures.
-            let postponed = (1..attempts.len()).rfind(|at| attempts[*at].end == AttemptEnd::Postponed);
-            attempts.remove(postponed.unwrap_or(ATTEMPTS_MAX));
+            let is_harmless = |end| matches!(end, AttemptEnd::Postponed | AttemptEnd::Outage);
+            let harmless = (1..attempts.len()).rfind(|at| is_harmless(attempts[*at].end));
+            attempts.remove(harmless.unwrap_or(ATTEMPTS_MAX));
             attempts.truncate(ATTEMPTS_MAX);
         }
+        Self::of_newest(&attempts)
+    }
+
+    /// The history of as many of `attempts` as fit.
+    fn of_newest(attempts: &[PastAttempt]) -> Self {
         let encode = |count| serde_json::to_string(&attempts[..count]).ok();
         let fitting = (1..=attempts.len()).rev().filter_map(encode).find(|text| text.len() <= BYTES_MAX);
         Self(fitting.unwrap_or_default())

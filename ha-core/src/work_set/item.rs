@@ -253,7 +253,7 @@ impl<T> Seen<T> {
     }
 
     /// Up to five attempts that did not complete the item, the newest first. A new one replaces the
-    /// oldest postponed attempt, or else the oldest.
+    /// oldest postponement or outage, or else the oldest.
     ///
     /// A completion, a cancellation and a replacement clear them. So does a failure or a redrive in a
     /// process of an earlier release.

@@ -14,6 +14,7 @@ pub(crate) const KIND: &str = "work";
 const KEYED: &str = "keyed";
 const SETTINGS: &str = "settings";
 const CANCELLED: &str = "cancelled";
+const OUTLIVED: &str = "outlived";
 const LIST: Rule = Rule::PORTABLE.with_unique_names();
 
 collections! {
@@ -40,7 +41,7 @@ collections! {
     /// These are the same with and without keys.
     COMMON:
     TALLIES = Declaration::new(KIND, "tally", LIST.named_by_sessions());
-    CONTROL = Declaration::new(KIND, "control", Rule::PORTABLE.only(&[SETTINGS, CANCELLED]));
+    CONTROL = Declaration::new(KIND, "control", Rule::PORTABLE.only(&[SETTINGS, CANCELLED, OUTLIVED]));
     LEDGER = Declaration::new(KIND, "rate", ledger::RULE);
     /// PostgreSQL counts the rows that it has yet to flush.
     OUTBOX = Declaration::new(KIND, "outbox", Rule::new(Content::Local).only(&["rows"]));
@@ -87,6 +88,8 @@ pub(super) struct Layout {
     pub(super) settings: Key,
     /// The items that were last cancelled while they ran. It is in `control` too.
     pub(super) cancellations: Key,
+    /// The latest sessions that their workers have outlived, also in `control`.
+    pub(super) outlived: Key,
     /// The record of recent claims. Each claim under a limit writes it.
     pub(super) ledger: Key,
     /// `Some` if the work-set has keys.
@@ -109,6 +112,7 @@ impl Layout {
             tallies: TALLIES.of(name),
             settings: CONTROL.of(name).key(Name::internal(SETTINGS)),
             cancellations: CONTROL.of(name).key(Name::internal(CANCELLED)),
+            outlived: CONTROL.of(name).key(Name::internal(OUTLIVED)),
             ledger: LEDGER.of(name).key(Name::internal(ledger::USES)),
             queues: None,
         }

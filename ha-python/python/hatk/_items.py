@@ -81,9 +81,9 @@ class PastAttempt:
     time: datetime
     """When it ended."""
     node: Optional[str]
-    """The node of the worker, or ``None`` if that worker died."""
+    """The node of the worker, or ``None`` if another worker found the attempt abandoned."""
     session: str
-    end: Literal["failed", "postponed", "abandoned", "unknown"]
+    end: Literal["failed", "postponed", "abandoned", "outage", "unknown"]
     reason: str
     """The first 200 characters of the reason."""
 
@@ -224,7 +224,8 @@ class Claim(Attempt[M]):
     `WorkSet.run`, and propagates. A cancellation returns it to the work-set, as `release` does.
 
     After a loss the block completes nothing, because the body may have stopped halfway. A body that
-    has finished can still `complete` it while the node stops.
+    has finished can still `complete` it while the node stops. If the session ends while the block
+    completes the claim, it raises `Lost`, and the node may still store the result.
     """
 
     def __init__(self, parent: Handle[M], guard: _native.Guard, facts: tuple[Any, ...]) -> None:
@@ -236,7 +237,9 @@ class Claim(Attempt[M]):
     async def complete(self, result: object = None) -> None:
         """Marks the item as done. Raises `Lost` if the claim had ended, which changes nothing.
 
-        After `Unavailable` the claim is still held; try again.
+        It retries through an outage, until the session ends. It then raises `Unavailable` with
+        ``maybe_applied``, and the node stores the result in its next session unless another attempt
+        begins first. After any other `Unavailable` the store is full, and the claim is still held.
         """
         await self._complete(result)
 
@@ -271,19 +274,20 @@ class Claim(Attempt[M]):
             return None
         try:
             if loss is None and error is None:
-                await self._complete_through_outages()
+                await self._complete_once_there_is_room()
             elif loss is None and error is not None and not is_interruption(error):
                 await self._fail(failure_of(error))
         except Lost as late:
             return late
         return loss
 
-    async def _complete_through_outages(self) -> None:
+    async def _complete_once_there_is_room(self) -> None:
         while True:
             try:
                 return await self._complete(None)
             except Unavailable as error:
                 if error.maybe_applied:
+                    self.check()
                     raise
             except InvalidInput as error:
                 # The items that it adds are refused. A release would repeat the work without end.

@@ -362,9 +362,6 @@ async fn settle(
                 Err(error) if error.kind() == ha::ErrorKind::TooLarge => {
                     return Box::pin(settle(claim, unstorable(error.reason()), control)).await;
                 }
-                Err(error) if error.is_transient() && claim.is_valid() => {
-                    tokio::time::sleep(RETRY_AFTER).await
-                }
                 settled => break settled,
             }
         },

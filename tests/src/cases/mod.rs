@@ -104,6 +104,7 @@ const RECIPES: &[&[Case]] = &[
     work_set::settling::CASES,
     work_set::waiting::CASES,
     work_set::faults::CASES,
+    work_set::outages::CASES,
     work_set::input::CASES,
     work_set::rollback::CASES,
     work_set::takes::CASES,

@@ -14,27 +14,24 @@ use crate::history::{Recipe, Settlement, Stage, Verdict};
 pub(super) const W1_COMPLETED_ONCE: Invariant = Invariant {
     id: "W1",
     name: "COMPLETED_ONCE",
-    sentence: "only the current claim completes an item, a completed item is not claimed, changed or \
+    sentence: "only the latest claim completes an item, a completed item is not claimed, changed or \
                completed again until it is deleted, and only one completion is accepted",
-    guarantees: "G190, G194, G202",
+    guarantees: "G190, G194, G202, G418",
     judge: completed_once,
 };
 
 fn completed_once(index: &Index<'_>, _: &Bounds) -> Result<(), Finding> {
-    index.items.items.iter().try_for_each(done_under_its_claim)?;
+    index.items.items.iter().try_for_each(|item| done_under_its_claim(index, item))?;
     accepted_once(index)
 }
 
-fn done_under_its_claim(item: &Item<'_>) -> Result<(), Finding> {
+fn done_under_its_claim(index: &Index<'_>, item: &Item<'_>) -> Result<(), Finding> {
     for (before, after) in item.steps() {
         // A change without a session comes from an administrator or a rollback.
         let Some(session) = after.session else { continue };
         let was = before.map_or(Stage::Gone, |before| before.stage);
-        let claimed_by_it = before.is_some_and(|before| {
-            before.stage == Stage::Claimed && item.claimant(before.revision) == Some(session)
-        });
         let what = match (was, after.stage) {
-            (_, Stage::Done) if !claimed_by_it => "completed by",
+            (_, Stage::Done) if settled_claim(index, item, after).is_none() => "completed by",
             (Stage::Done, Stage::Claimed | Stage::Dead) => "claimed or buried by",
             _ => continue,
         };
@@ -47,6 +44,35 @@ fn done_under_its_claim(item: &Item<'_>) -> Result<(), Finding> {
         return Err(Finding::new(message, marks.chain([after.mark])));
     }
     Ok(())
+}
+
+/// The token of the claim that `state` settles, if that is the latest one and belongs to the process that
+/// has written `state`. A process can settle a claim in a later session, also after the item was rescued.
+fn settled_claim(index: &Index<'_>, item: &Item<'_>, state: &ItemState<'_>) -> Option<u64> {
+    let writer = state.session?;
+    let opening = index.log.find_session(writer).and_then(|session| index.log.sessions[session].opened);
+    let holder_of = |token| {
+        let mut grants = index.holding.grants.iter().enumerate();
+        let grant =
+            grants.find(|(at, it)| it.token == token && index.holding.name_of(*at) == Some(item.name));
+        grant.map(|(_, grant)| grant.process)
+    };
+    let is_own = |token| {
+        item.claimant(token) == Some(writer) || opening.is_some_and(|it| Some(it.process) == holder_of(token))
+    };
+    let earlier = item.states.iter().rev().skip_while(|it| it.mark.record >= state.mark.record);
+    let mut was_rolled_back = false;
+    for (age, earlier) in earlier.enumerate() {
+        match earlier.stage {
+            Stage::Claimed if is_own(earlier.revision) => return Some(earlier.revision),
+            Stage::Claimed if age == 0 => return None,
+            // A claim that has reached no caller is no attempt.
+            Stage::Claimed if holder_of(earlier.revision).is_some() && !was_rolled_back => return None,
+            Stage::Done | Stage::Gone if !was_rolled_back => return None,
+            _ => was_rolled_back |= earlier.session.is_none(),
+        }
+    }
+    None
 }
 
 /// If the store recorded no states of an item, this checks the answers that its workers received.
@@ -168,7 +194,7 @@ fn done_at(index: &Index<'_>, item: &Item<'_>, done: &ItemState<'_>) -> u64 {
     let is_it = |state: &ItemState<'_>| state.stage == Stage::Done && state.revision == done.revision;
     let first = item.steps().find(|(_, state)| is_it(state));
     let stored = first.map_or(done.mark, |(_, state)| state.mark);
-    let token = first.and_then(|(before, _)| before).map(|before| before.revision);
+    let token = first.and_then(|(_, state)| settled_claim(index, item, state));
     let of_it = |settling: &&Settling| {
         let grant = &index.holding.grants[settling.grant];
         settling.verdict == Verdict::Complete
@@ -324,10 +350,11 @@ fn wrong_answer(index: &Index<'_>, item: &Item<'_>, settling: &Settling) -> Opti
     let token = index.holding.grants[settling.grant].token;
     let (answer, mark) = settling.answer?;
     let steps_of = |token: u64| {
-        let steps =
-            item.steps().filter(move |(before, _)| before.is_some_and(|before| before.is_claim(token)));
-        let own = steps.map(|(_, after)| after);
-        own.filter(move |after| after.session.is_some() && after.session == item.claimant(token))
+        let is_step = move |before: Option<&ItemState<'_>>, after: &ItemState<'_>| {
+            let is_direct = before.is_some_and(|before| before.is_claim(token));
+            (is_direct || after.stage == Stage::Done) && settled_claim(index, item, after) == Some(token)
+        };
+        item.steps().filter(move |(before, after)| is_step(*before, after)).map(|(_, after)| after)
     };
     let became = |token: u64, wanted: &dyn Fn(Stage) -> bool| {
         steps_of(token).any(|after| wanted(after.stage) && after.mark.record < mark.record)

@@ -12,10 +12,8 @@ use crate::session::Outage;
 use crate::spi::Entry;
 use crate::time::Instant;
 
-/// The head start is as long as the outage, within these limits. Nodes retry less often the longer an
-/// outage lasts. The longest pause of 2 s can follow an attempt that has hung for as long.
-const SHORTEST: Duration = Duration::from_secs(1);
-const LONGEST: Duration = Duration::from_secs(4);
+/// The head start lasts for this long beyond a hold.
+const AFTER_HOLD: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct HeadStart {
@@ -50,11 +48,11 @@ impl HeadStart {
 
     /// Who has a head start in the vacancy that `node` has seen since `vacant_since`.
     pub(super) fn favourite(&self, node: &Name, vacant_since: Instant) -> Option<Favourite> {
-        let Outage { began, ended } = self.outage?;
+        let outage @ Outage { began, ended } = self.outage?;
         let length = ended.saturating_since(began);
-        let mut until = ended + length.clamp(SHORTEST, LONGEST);
+        let mut until = outage.others_return_by();
         if let Some(hold_until) = self.hold_until.filter(|hold_until| *hold_until > began) {
-            until = until.max(hold_until + SHORTEST);
+            until = until.max(hold_until + AFTER_HOLD);
         }
         let (tenure, seen_at) = self.tenure.as_ref()?;
         // A term that has begun while this node was away shows that the store was not. The outage counts

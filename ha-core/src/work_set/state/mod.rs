@@ -13,7 +13,8 @@
 //! 3. [`settle`](finish::settle) writes the result into the item. The item is then done, a dead letter,
 //!    or open in a new list. A failed item waits in `later` for its back-off: see
 //!    [`Verdict::apply`].
-//! 4. [`rescue`](upkeep) opens the item in a new list if its worker dies before step 3.
+//! 4. [`rescue`](upkeep) opens the item in a new list if its worker dies before step 3. A worker that
+//!    only loses its session [catches up](finish) on step 3 in the next one.
 //! 5. [`retention`](upkeep::retention) deletes a done item in the end. Until then its id
 //!    cannot be added again.
 //!
@@ -85,6 +86,7 @@ use upkeep::Upkeep;
 use crate::engine::{Context, Input, Machine, Output};
 use crate::error::Error;
 use crate::names::Name;
+use crate::session::Outage;
 use crate::session::commands::Commands;
 use crate::spi::{Capabilities, Outcome, Txn, WatchEvent};
 use crate::time::Instant;
@@ -148,6 +150,12 @@ impl Machine for State {
         self.core.is_drained = commands.is_drained;
     }
 
+    const HEEDS_OUTAGES: bool = true;
+
+    fn note_outage(&mut self, outage: Outage) {
+        self.core.outage = Some(outage);
+    }
+
     const SERVES_WORK: bool = true;
 
     fn begin_finishing(&mut self) {
@@ -155,6 +163,9 @@ impl Machine for State {
     }
 
     fn on_input(&mut self, input: Input<Request>, context: &Context<'_>, out: &mut Outputs) {
+        if matches!(input, Input::SessionDown) {
+            self.core.before_session_ends(context.now);
+        }
         self.core.session.apply(&input);
         match input {
             Input::Request(request) => self.on_request(request, context, out),
@@ -166,7 +177,10 @@ impl Machine for State {
             }
             Input::Watched { watch_id, event } => self.on_watched(watch_id, event, context.now, out),
             Input::Rollback { .. } => self.on_rollback(out),
-            Input::SessionUp { .. } => self.parts.upkeep.on_session_up(),
+            Input::SessionUp { .. } => {
+                self.parts.upkeep.on_session_up();
+                self.parts.finishing.settler.former.on_session_up(&self.core);
+            }
             Input::SessionDown => self.on_session_down(context, out),
             Input::Closing | Input::Tick | Input::Listed { .. } => {}
         }
@@ -312,7 +326,10 @@ impl State {
                 if matches!(step, finish::Step::Settle(_)) {
                     claiming.on_settled();
                 }
-                return finishing.on_reply(step, reply, core, &mut upkeep.cleaner, context, out);
+                wrap(
+                    finishing.on_reply(step, reply, core, &mut upkeep.cleaner, context, out),
+                    Purpose::Finish,
+                )
             }
             Purpose::Upkeep(step) => {
                 wrap(upkeep.on_reply(step, reply, core, &mut claiming.claimer, context, out), Purpose::Upkeep)
@@ -342,6 +359,7 @@ impl State {
             }
             Reply::Conflict(_) => core.back_off(now),
             Reply::Failed(error) => {
+                core.back_off(now);
                 parts.producing.on_join_failed(&error, core, out);
                 parts.claiming.claimer.refuse_non_blocking(&error, out);
             }
@@ -384,12 +402,13 @@ impl State {
         self.core.reset(Reset::Rollback, out);
     }
 
-    /// The claims have ended with the session. Callers that add, claim or edit wait for the next
+    /// The grants have ended with the session. Callers that add, claim or edit wait for the next
     /// session, unless their write was under way.
     fn on_session_down(&mut self, context: &Context<'_>, out: &mut Outputs) {
         while let Some(purpose) = self.core.pending.pop() {
             self.on_reply(purpose, Reply::SessionLost, context, out);
         }
+        self.parts.finishing.settler.former.extend(self.core.held.take_all());
         self.core.reset(Reset::SessionDown, out);
         self.parts.reset(Reset::SessionDown, &self.core, out);
     }
@@ -492,7 +511,7 @@ impl State {
             return None;
         }
         let has_to_write = if self.core.session.is_on_hold() {
-            self.parts.producing.has_to_write(&self.core)
+            self.parts.producing.has_calls() || !self.parts.finishing.settler.former.is_empty()
         } else {
             self.parts.all().iter().any(|part| part.has_to_write(&self.core))
         };

@@ -71,7 +71,9 @@ impl Purpose {
     pub(super) fn adds_items(&self) -> bool {
         matches!(
             self,
-            Self::Produce(_) | Self::Finish(finish::Step::Settle(_)) | Self::Keyed(keyed::Step::Adopt(_))
+            Self::Produce(_)
+                | Self::Finish(finish::Step::Settle(_) | finish::Step::EndFormer(_))
+                | Self::Keyed(keyed::Step::Adopt(_))
         )
     }
 }

@@ -15,11 +15,15 @@ pub(super) enum Task {
 }
 
 /// These go before all others, in this order.
-pub(super) const URGENT: [Task; 3] =
-    [Task::Upkeep(upkeep::Task::Reconcile), Task::Join, Task::Upkeep(upkeep::Task::MakeRoom)];
+pub(super) const URGENT: [Task; 4] = [
+    Task::Upkeep(upkeep::Task::Reconcile),
+    Task::Join,
+    Task::Upkeep(upkeep::Task::MakeRoom),
+    Task::Finish(finish::Task::EndFormerFirst),
+];
 
 /// The lanes are served round-robin, so none of them starves. In a lane, the first task with work wins.
-const LANES: [&[Task]; 10] = [
+const LANES: [&[Task]; 11] = [
     &[DELETE_ORPHAN, Task::SettleAndTake, Task::Finish(finish::Task::Settle)],
     &[DELETE_ORPHAN, Task::SettleAndTake, Task::Claim(claim::Task::Claim)],
     &[Task::Keyed(keyed::Task::Reserve), Task::Keyed(keyed::Task::Sweep), Task::Keyed(keyed::Task::Sequence)],
@@ -29,6 +33,7 @@ const LANES: [&[Task]; 10] = [
     &[Task::Produce(produce::Task::Add)],
     &[Task::Produce(produce::Task::Edit)],
     &[Task::Finish(finish::Task::Cancel)],
+    &[Task::Upkeep(upkeep::Task::TellOutlived), Task::Finish(finish::Task::EndFormer)],
     &[Task::Upkeep(upkeep::Task::DeleteDone), Task::Upkeep(upkeep::Task::DeleteDead)],
 ];
 

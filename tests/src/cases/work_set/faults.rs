@@ -240,15 +240,7 @@ async fn lost_requests_and_replies_complete_nothing_twice(cx: Context) {
             }
         };
         for claim in &claims {
-            // An error means that nothing was applied, so the case retries.
-            let settled = loop {
-                match claim.complete(claim.id()).await {
-                    Ok(settled) => break settled,
-                    Err(error) => assert_eq!(error.kind(), ErrorKind::Unavailable),
-                }
-                assert!(claim.is_valid(), "the claim must survive the error");
-            };
-            assert_eq!(settled, Settled::Applied);
+            assert_eq!(claim.complete(claim.id()).await.unwrap(), Settled::Applied);
             applied += 1;
         }
     }

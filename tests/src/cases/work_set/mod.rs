@@ -11,6 +11,7 @@
 //! | [`settling`] | `work_set_settling::` | failures, deadlines, dead letters and retention |
 //! | [`waiting`] | `work_set_waiting::` | idle workers and streams |
 //! | [`faults`] | `work_set_in_trouble::` | dead workers, lost replies and dropped calls |
+//! | [`outages`] | `work_set_outages::` | workers that outlive their sessions |
 //! | [`input`] | `work_set_input::` | bad input and unreadable entries |
 //! | [`rollback`] | `work_set_forgetting::` | a store that has lost commits |
 //! | [`takes`] | `work_set_takes::` | which items a claim takes, and its cost |
@@ -45,6 +46,7 @@ pub(super) mod limits;
 pub(super) mod model;
 pub(super) mod options;
 pub(super) mod order;
+pub(super) mod outages;
 pub(super) mod rollback;
 pub(super) mod runner;
 pub(super) mod scale;

@@ -145,13 +145,8 @@ async fn lost_requests_and_replies_neither_lose_nor_double_a_step(cx: Context) {
         let mut faults = vec![Pass; step % 3];
         faults.push(if step < 3 { LoseReply } else { LoseRequest });
         script_commits(&cx, "node", &faults).await;
-        let settled = loop {
-            match claim.complete_and_add(&0, items(["taken", &format!("step-{step}")])).await {
-                Ok(settled) => break settled,
-                Err(error) => assert!(error.kind() == ErrorKind::Unavailable && claim.is_valid(), "{error}"),
-            }
-        };
-        assert_eq!(settled, Settled::Applied);
+        let settled = claim.complete_and_add(&0, items(["taken", &format!("step-{step}")])).await;
+        assert_eq!(settled.unwrap(), Settled::Applied);
         assert_eq!(counts(&work(&other)).await, [2, 0, step as u64 + 1, 0]);
     }
 }

@@ -567,7 +567,8 @@ impl Claimer {
         let policies = policies.chain(std::iter::repeat(core.policy));
         let mut claims = VecDeque::with_capacity(items.len());
         for ((entry, record), policy) in items.into_iter().zip(policies) {
-            let held = Held::new(entry.stamp().named_in(&core.layout.items), record, list, policy);
+            let held =
+                Held::new(entry.stamp().named_in(&core.layout.items), core.excuse(record), list, policy);
             let new = held.for_caller(0, list, core.layout.has_keys());
             let claim = core.held.add(Held { deadline: policy.deadline.map(|span| now + span), ..held }, now);
             claims.push_back(NewClaim { claim, ..new });

@@ -16,6 +16,7 @@ pub(crate) fn complete_without_token(
         id: settlement.id.clone(),
         stamp: stamp.clone(),
         record: record.clone(),
+        stored_claims: record.claims,
         list: Name::internal("unknown"),
         token: u64::MAX,
         deadline: None,

@@ -247,7 +247,7 @@ fn end_rests(
 ) -> Vec<Ending> {
     let end = |claim| {
         let (id, due) = core.held.end_rest(claim)?;
-        Some(Ending { claim, id, verdict: verdict(due.saturating_since(context.now)) })
+        Some(Ending::new(claim, id, verdict(due.saturating_since(context.now))))
     };
     claims.into_iter().filter_map(end).collect()
 }

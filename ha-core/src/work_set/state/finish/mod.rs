@@ -5,12 +5,14 @@
 //! | [`settle`] | completes, fails, buries and releases items |
 //! | [`extend`] | moves the deadlines of claims |
 //! | [`cancel`] | ends the claims of items that were cancelled or removed |
+//! | [`former`] | ends the claims of a session that this process has outlived |
 //! | [`keep`], [`balance`] | keep postponed items in this process; spread them over the workers |
 
 mod balance;
 mod cancel;
 mod defects;
 mod extend;
+mod former;
 mod keep;
 pub(super) mod settle;
 
@@ -44,6 +46,9 @@ pub(super) enum Task {
     Settle,
     Extend,
     Cancel,
+    EndFormer,
+    /// Like `EndFormer`, while that is urgent.
+    EndFormerFirst,
 }
 
 #[derive(Debug)]
@@ -51,6 +56,7 @@ pub(crate) enum Step {
     Settle(settle::Step),
     Extend(extend::Call),
     Cancel(cancel::Step),
+    EndFormer(former::Step),
 }
 
 impl Finishing {
@@ -64,7 +70,7 @@ impl Finishing {
         context: &Context<'_>,
         out: &mut Outputs,
     ) {
-        for Ending { claim, id, verdict } in &endings {
+        for Ending { claim, id, verdict, .. } in &endings {
             // The end of a claim that was lost, or has missed its deadline, says nothing new.
             if core.held.contains(*claim) {
                 verdict.note_outcome(id, core, context.now);
@@ -134,6 +140,10 @@ impl Finishing {
             Task::Settle => wrap(self.settler.next_request(core, context), Step::Settle),
             Task::Extend => wrap(self.extender.next_request(core, out), Step::Extend),
             Task::Cancel => wrap(self.canceller.next_request(core), Step::Cancel),
+            Task::EndFormerFirst if !self.settler.former.is_urgent() => None,
+            Task::EndFormerFirst | Task::EndFormer => {
+                wrap(self.settler.former.next_request(core), Step::EndFormer)
+            }
         }
     }
 
@@ -145,12 +155,16 @@ impl Finishing {
         cleaner: &mut Cleaner,
         context: &Context<'_>,
         out: &mut Outputs,
-    ) {
+    ) -> Option<(Step, Txn)> {
         match step {
             Step::Settle(step) => self.settler.on_reply(step, reply, core, cleaner, context, out),
             Step::Extend(call) => self.extender.on_reply(call, reply, core, &self.settler, context.now, out),
             Step::Cancel(step) => self.canceller.on_reply(step, reply, core, context.now, out),
+            Step::EndFormer(step) => {
+                return wrap(self.settler.former.on_reply(step, reply, core, context), Step::EndFormer);
+            }
         }
+        None
     }
 }
 
@@ -159,12 +173,14 @@ impl Part for Finishing {
         self.keeper.next_wake(core)
     }
 
-    fn is_idle(&self, _: &Core) -> bool {
-        self.settler.is_empty() && self.extender.is_empty()
+    fn is_idle(&self, core: &Core) -> bool {
+        // A shutdown opens no further session.
+        let is_over = core.session.is_down() && core.is_shutting_down();
+        self.settler.is_empty() && self.extender.is_empty() && (self.settler.former.is_empty() || is_over)
     }
 
     fn has_to_write(&self, core: &Core) -> bool {
-        self.settler.ends_held_claims(&core.held)
+        self.settler.ends_held_claims(&core.held) || !self.settler.former.is_empty()
     }
 
     fn reset(&mut self, cause: Reset, core: &Core, out: &mut Outputs) {
@@ -177,7 +193,7 @@ impl Part for Finishing {
             Reset::Rollback => *canceller = Canceller::default(),
             Reset::SessionDown => {
                 *canceller = Canceller::default();
-                settler.on_session_down(out);
+                settler.on_session_down(core, out);
                 extender.answer_ended(core, out);
             }
         }

@@ -7,6 +7,8 @@
 //! The same read resolves a completion whose answer was stale: a done item stores the token of the
 //! claim that completed it.
 //!
+//! A settlement is retried until the session ends. It is then kept for the [next one](super::former).
+//!
 //! The process claims nothing while more than [`UNSTORED_MAX`] settlements wait. So a worker whose
 //! handlers are faster than the store slows down, and a shutdown has little left to store.
 
@@ -14,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
+use super::former::FormerClaims;
 use super::{defects, keep};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output, SAMPLE, invariant};
@@ -23,7 +26,7 @@ use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Txn};
 use crate::time::Instant;
 use crate::work_set::claim::{Recorded, Settled};
-use crate::work_set::history::{AttemptEnd, Occasion};
+use crate::work_set::history::{AttemptEnd, OUTAGE, Occasion};
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Counted, Record, Stage};
 use crate::work_set::state::claim::take::Settling;
@@ -48,6 +51,14 @@ pub(crate) struct Ending {
     pub(crate) claim: u64,
     pub(crate) id: Name,
     pub(crate) verdict: Verdict,
+    /// Whether the claim had run out before the verdict. The work may have stopped halfway.
+    pub(crate) is_late: bool,
+}
+
+impl Ending {
+    pub(crate) fn new(claim: u64, id: Name, verdict: Verdict) -> Self {
+        Self { claim, id, verdict, is_late: false }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,6 +83,8 @@ pub(crate) enum Verdict {
     Return,
     /// The deadline of the claim has passed. That counts as an abandoned claim.
     Overdue,
+    /// An outage has ended the claim. The item keeps its age, and nothing counts against it.
+    Outage,
 }
 
 impl Verdict {
@@ -91,7 +104,7 @@ impl Verdict {
     ///
     /// A failed item is due again after the back-off of
     /// [`Retry::wait`](crate::work_set::Retry::wait).
-    fn apply<'a>(&'a self, held: &'a Held, occasion: Occasion<'_>) -> Record<&'a [u8]> {
+    pub(super) fn apply<'a>(&'a self, held: &'a Held, occasion: Occasion<'_>) -> Record<&'a [u8]> {
         let Policy { retry, retention, .. } = held.policy;
         let now = occasion.now;
         let mut before = held.record.borrowed();
@@ -128,7 +141,7 @@ impl Verdict {
             Self::GiveBack { due } | Self::Merge { due } => {
                 Record { stage: Stage::Open { due: *due }, ..before }
             }
-            Self::Release => Record { stage: Stage::Open { due: 0 }, ..before },
+            Self::Release | Self::Outage => Record { stage: Stage::Open { due: 0 }, ..before },
             Self::Return => {
                 Record { stage: Stage::Open { due: 0 }, claims: before.claims.saturating_sub(1), ..before }
             }
@@ -146,7 +159,8 @@ impl Verdict {
             | Self::Merge { .. }
             | Self::Release
             | Self::Return
-            | Self::Overdue => {}
+            | Self::Overdue
+            | Self::Outage => {}
         }
     }
 
@@ -155,6 +169,7 @@ impl Verdict {
             Self::Fail(reason) | Self::Bury(reason) => Some((AttemptEnd::Failed, reason)),
             Self::Postpone { reason, .. } | Self::Excuse(reason) => Some((AttemptEnd::Postponed, reason)),
             Self::Overdue => Some((AttemptEnd::Abandoned, "the claim was not settled before its deadline")),
+            Self::Outage => Some((AttemptEnd::Outage, OUTAGE)),
             Self::Complete(..)
             | Self::Release
             | Self::Return
@@ -165,12 +180,25 @@ impl Verdict {
 
     /// A released suspect stays one. Any other verdict shows that the process has survived the
     /// item.
-    fn position(&self, held: &Held, now: u64) -> Position {
+    pub(super) fn position(&self, held: &Held, now: u64) -> Position {
         match self {
             Self::Release => Position::after_release(&held.record, now),
-            Self::Return => Position::after_release(&held.record, held.record.since().unwrap_or(now)),
+            Self::Return | Self::Outage => {
+                Position::after_release(&held.record, held.record.since().unwrap_or(now))
+            }
             _ => Position::Last,
         }
+    }
+
+    /// The items that it adds, if there are any.
+    pub(super) fn successors(&self) -> Option<&Successors> {
+        let Self::Complete(_, successors) = self else { return None };
+        (successors.len() > 0).then_some(successors)
+    }
+
+    pub(super) fn successors_mut(&mut self) -> Option<&mut Successors> {
+        let Self::Complete(_, successors) = self else { return None };
+        (successors.len() > 0).then_some(successors)
     }
 }
 
@@ -187,6 +215,7 @@ pub(crate) struct Settler {
     flushes: Vec<u64>,
     /// Whether the last write has failed. The next one goes alone, in case its take was the cause.
     has_failed: bool,
+    pub(crate) former: FormerClaims,
 }
 
 /// An [`Ending`] on its way to the store.
@@ -195,6 +224,7 @@ pub(crate) struct Settlement {
     pub(crate) claim: u64,
     pub(crate) id: Name,
     verdict: Verdict,
+    is_late: bool,
     pub(crate) policy: Policy,
     /// The token of the claim, once the settlement was sent.
     token: Option<u64>,
@@ -216,23 +246,24 @@ struct Kept {
 }
 
 impl Settlement {
-    fn new(Ending { claim, id, verdict }: Ending, policy: Policy, caller: Option<(u64, usize)>) -> Self {
-        Self { claim, id, verdict, policy, token: None, may_be_applied: false, caller, kept: None }
+    fn new(
+        Ending { claim, id, verdict, is_late }: Ending,
+        policy: Policy,
+        caller: Option<(u64, usize)>,
+    ) -> Self {
+        Self { claim, id, verdict, is_late, policy, token: None, may_be_applied: false, caller, kept: None }
     }
 
     fn is_completion(&self) -> bool {
         matches!(self.verdict, Verdict::Complete(..))
     }
 
-    /// The items that it adds, if there are any.
     fn successors(&self) -> Option<&Successors> {
-        let Verdict::Complete(_, successors) = &self.verdict else { return None };
-        (successors.len() > 0).then_some(successors)
+        self.verdict.successors()
     }
 
     fn successors_mut(&mut self) -> Option<&mut Successors> {
-        let Verdict::Complete(_, successors) = &mut self.verdict else { return None };
-        (successors.len() > 0).then_some(successors)
+        self.verdict.successors_mut()
     }
 }
 
@@ -274,9 +305,7 @@ impl Settler {
         let settlement = |(at, ending)| Settlement::new(ending, policy, caller.map(|caller| (caller, at)));
         self.queue.extend(endings.into_iter().enumerate().map(settlement));
         if core.session.is_down() {
-            for settlement in std::mem::take(&mut self.queue) {
-                self.answer(settlement, Ok(Settled::Stale), out);
-            }
+            self.on_session_down(core, out);
         }
     }
 
@@ -289,7 +318,7 @@ impl Settler {
     ) {
         let endings = claims.into_iter().map(|(claim, id)| {
             core.held.on_unused(claim);
-            Ending { claim, id, verdict: Verdict::Return }
+            Ending::new(claim, id, Verdict::Return)
         });
         let endings = endings.collect();
         self.push(None, core.policy, endings, core, out);
@@ -300,7 +329,7 @@ impl Settler {
         for claim in core.held.take_overdue(now) {
             let Some(held) = core.held.get(claim) else { continue };
             core.fitness.on_failure(&held.id, core.keeps_most > 0, now);
-            let ending = Ending { claim, id: held.id.clone(), verdict: Verdict::at_deadline(&held.policy) };
+            let ending = Ending::new(claim, held.id.clone(), Verdict::at_deadline(&held.policy));
             self.queue.push_back(Settlement::new(ending, held.policy, None));
             if planted(Bug::OverdueUntold) {
                 continue;
@@ -373,14 +402,20 @@ impl Settler {
         }
     }
 
-    /// The claims have ended with the session.
-    pub(crate) fn on_session_down(&mut self, out: &mut Outputs) {
+    /// Keeps the verdicts for the next session, and answers their callers.
+    pub(crate) fn on_session_down(&mut self, core: &Core, out: &mut Outputs) {
         // The answers end the calls and the flushes. A write guards the tails, and sets `has_failed`.
-        let Self { queue, ended, calls: _, flushes: _, tails: _, has_failed: _ } = self;
+        let Self { queue, ended, calls: _, flushes: _, tails: _, has_failed: _, former: _ } = self;
         let settlements: Vec<_> = queue.drain(..).chain(ended.drain(..)).collect();
         for settlement in settlements {
-            let result =
-                if settlement.may_be_applied { Err(cut_off(&settlement)) } else { Ok(Settled::Stale) };
+            let may_keep = !settlement.is_late && !core.is_shutting_down();
+            let result = if may_keep && self.former.keep(settlement.claim, &settlement.verdict) {
+                Err(kept_for_later(&settlement))
+            } else if settlement.may_be_applied {
+                Err(cut_off(&settlement))
+            } else {
+                Ok(Settled::Stale)
+            };
             self.answer(settlement, result, out);
         }
     }
@@ -484,7 +519,7 @@ impl Settler {
         if settlements.is_empty() {
             return None;
         }
-        let txn = Known::request(&ids, core, context);
+        let txn = Known::read(Txn::new(), &ids, core, context);
         let txn = Tails::read(txn, &core.layout, &keys);
         Some((Step::ReadSuccessors(settlements, keys.into_iter().collect()), txn))
     }
@@ -532,17 +567,11 @@ impl Settler {
             ) => {
                 self.on_write_failed(settlements, &error, core, out);
             }
-            (Step::Write { mut settlements, .. }, Reply::Stale) => {
+            (Step::Write { mut settlements, .. }, Reply::Stale | Reply::SessionLost) => {
                 for settlement in &mut settlements {
                     settlement.may_be_applied = true;
                 }
                 self.requeue(settlements);
-            }
-            (Step::Write { settlements, .. }, Reply::SessionLost) => {
-                for settlement in settlements {
-                    let error = cut_off(&settlement);
-                    self.answer(settlement, Err(error), out);
-                }
             }
             (Step::Read(settlements), Reply::Committed(committed)) => {
                 self.on_read(settlements, &found_items(committed), core, out);
@@ -605,9 +634,8 @@ impl Settler {
         self.requeue(settlements);
     }
 
-    /// Fails the completions, because their callers still hold the claims and can try again. All
-    /// other verdicts are retried. So is a completion that has no caller, or that an earlier
-    /// request may have applied.
+    /// Fails the completions that the store has refused, because their callers still hold the claims
+    /// and can decide what follows. All other settlements are retried.
     fn on_write_failed(
         &mut self,
         settlements: Vec<Settlement>,
@@ -622,7 +650,8 @@ impl Settler {
         let mut retried = Vec::new();
         for mut settlement in settlements {
             let is_held = settlement.is_completion() && settlement.caller.is_some();
-            if is_held && (!settlement.may_be_applied || is_permanent(error)) {
+            let lacks_room = error.is_store_full() && !settlement.may_be_applied;
+            if is_held && (lacks_room || is_permanent(error)) {
                 let effect = if settlement.may_be_applied { Effect::Unknown } else { error.effect() };
                 self.answer(settlement, Err(error.duplicate().with_effect(effect)), out);
             } else {
@@ -819,12 +848,19 @@ fn write_item(draft: &mut Draft<'_>, held: &Held, record: &Record<&[u8]>, positi
 }
 
 /// Whether a retry cannot help.
-fn is_permanent(error: &Error) -> bool {
+pub(super) fn is_permanent(error: &Error) -> bool {
     !error.is_transient() && !matches!(error.kind(), ErrorKind::SessionLost | ErrorKind::Timeout)
 }
 
 fn cut_off(settlement: &Settlement) -> Error {
     session_lost("settle claim").on(&settlement.id)
+}
+
+fn kept_for_later(settlement: &Settlement) -> Error {
+    cut_off(settlement).because(
+        "the session was lost; this process keeps the outcome, and stores it in its next session unless \
+         another attempt begins first",
+    )
 }
 
 fn in_doubt(settlement: &Settlement) -> Error {

@@ -109,7 +109,8 @@ impl Adder {
         if first.mode == Mode::Read {
             let count = first.open.len().min(core.limits.items);
             let ids = first.open.iter().take(count).map(|at| &first.items[*at].0);
-            return Some((Step::Read { caller: first.caller, count }, Known::request(ids, core, context)));
+            let txn = Known::read(Txn::new(), ids, core, context);
+            return Some((Step::Read { caller: first.caller, count }, txn));
         }
         self.read_tails(core).or_else(|| self.write(Tails::default(), core, context))
     }

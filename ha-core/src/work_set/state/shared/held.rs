@@ -77,6 +77,8 @@ pub(crate) struct Held {
     /// The item as it was claimed.
     pub(crate) stamp: Stamp,
     pub(crate) record: Record,
+    /// The number of claims that the store has for the item. It lacks this one, and later polls.
+    pub(crate) stored_claims: u32,
     /// The name of its claim list.
     pub(crate) list: Name,
     /// The revision of the commit that made the claim.
@@ -107,6 +109,7 @@ impl Held {
         Self {
             id: stamp.key().name().clone(),
             stamp,
+            stored_claims: record.claims.saturating_sub(u32::from(!record.is_kept())),
             list: list.key().name().clone(),
             token: list.created().as_u64(),
             deadline: None,
@@ -373,6 +376,11 @@ impl Holdings {
     pub(crate) fn lose_all(&mut self, reason: LossReason, out: &mut Outputs) {
         out.extend(self.claims.keys().map(|claim| lost(*claim, reason)));
         self.clear();
+    }
+
+    /// Takes all claims out, because their session has ended. [`clear`](Self::clear) has to follow.
+    pub(crate) fn take_all(&mut self) -> impl Iterator<Item = (u64, Held)> + use<> {
+        std::mem::take(&mut self.claims).into_iter().map(|(claim, held)| (claim, *held))
     }
 
     /// Removes all claims without a delivery. The end of a session ends their grants by itself.

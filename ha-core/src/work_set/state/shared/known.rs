@@ -20,14 +20,17 @@ pub(crate) struct Known {
 }
 
 impl Known {
+    /// Adds the reads for `ids` to `txn`.
+    ///
     /// A page of `done` costs etcd and ZooKeeper more for each list that it has. So the recent lists
     /// are read only for items of an earlier release.
-    pub(crate) fn request<'a>(
+    pub(crate) fn read<'a>(
+        txn: Txn,
         ids: impl IntoIterator<Item = &'a Name>,
         core: &Core,
         context: &Context<'_>,
     ) -> Txn {
-        let txn = read_items(Txn::new(), &core.layout, ids);
+        let txn = read_items(txn, &core.layout, ids);
         if core.has_undated { read_recent_lists(txn, &core.layout, context) } else { txn }
     }
 

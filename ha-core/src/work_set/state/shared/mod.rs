@@ -6,6 +6,7 @@
 //! | [`held`] | the claims of this process |
 //! | [`fitness`] | whether this process fails so much that the others should go first |
 //! | [`control`] | the stored settings |
+//! | [`outlived`] | the sessions that ended in outages, and not by deaths |
 //! | [`txn`] | builds a transaction from the changes of items |
 //! | [`known`], [`successors`] | finds ids that are taken; the items that a completion adds |
 
@@ -13,6 +14,7 @@ pub(super) mod control;
 pub(super) mod fitness;
 pub(super) mod held;
 pub(super) mod known;
+pub(super) mod outlived;
 pub(super) mod successors;
 pub(super) mod txn;
 pub(super) mod workers;
@@ -22,6 +24,7 @@ use std::time::Duration;
 use control::Control;
 use fitness::Fitness;
 use held::Holdings;
+use outlived::Outlived;
 use txn::{Draft, Limits, read_settings};
 use workers::{Joining, OwnWrites, Workers};
 
@@ -32,13 +35,14 @@ use crate::engine::{Context, Pending, SessionState, invariant};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::names::Name;
-use crate::session::LossReason;
 use crate::session::commands::Restraint;
+use crate::session::{LossReason, Outage};
 use crate::spi::{Capabilities, Committed, Conflict, Entry, Listing, Txn, WatchEvent};
 use crate::time::Instant;
 use crate::visible::Visible;
 use crate::work_set::layout::Layout;
 use crate::work_set::options::{Policy, Retention};
+use crate::work_set::record::Record;
 use crate::work_set::settings::has_keys;
 
 /// How long the machine sends nothing after a failed request. The back-off of a failed *item* is
@@ -67,6 +71,9 @@ pub(crate) struct Core {
     pub(super) control: Control,
     pub(super) held: Holdings,
     pub(super) fitness: Fitness,
+    /// The latest outage that this node has had.
+    pub(super) outage: Option<Outage>,
+    pub(super) outlived: Outlived,
     /// How many items the runners of this process may keep together.
     pub(super) keeps_most: u64,
     pub(super) turns: Turns,
@@ -81,6 +88,8 @@ impl Core {
         Self {
             workers: Workers::new(layout.workers.clone()),
             control: Control::new(layout.settings.clone()),
+            outlived: Outlived::new(layout.outlived.clone()),
+            outage: None,
             name,
             node,
             layout,
@@ -122,6 +131,8 @@ impl Core {
             policy: _,
             keeps_most: _,
             fitness: _,
+            outage: _,
+            outlived: _,
             // It only causes a further read.
             has_undated: _,
         } = self;
@@ -205,6 +216,33 @@ impl Core {
             // The watch may have shown newer settings than the join has read.
             self.on_settings_changed();
         }
+    }
+
+    /// Notes the session, if an outage ends it. A process that gives its session up by choice, as after
+    /// a missed heartbeat, has had none.
+    pub(super) fn before_session_ends(&mut self, now: Instant) {
+        if self.is_shutting_down() || self.outage.is_none_or(|outage| outage.others_return_by() < now) {
+            return;
+        }
+        let Some(session) = self.session.id().map(|id| Name::internal(id.as_str())) else { return };
+        self.outlived.add_own(session.clone());
+        // Such a request may have claimed items that this process will never know.
+        if self.under_way().is_some_and(Purpose::claims) {
+            self.outlived.tell(&session);
+        }
+    }
+
+    pub(super) fn has_outlived(&self, session: &str) -> bool {
+        self.outlived.contains(session, &self.control)
+    }
+
+    /// Takes back the deaths that `record` counts for workers that have lived on.
+    pub(super) fn excuse(&self, mut record: Record) -> Record {
+        if record.abandons > 0 {
+            let excused = record.history.excuse(|session| self.has_outlived(session));
+            record.abandons = record.abandons.saturating_sub(excused);
+        }
+        record
     }
 
     /// Handles the consequences of a conflict that are the same for all parts.

@@ -48,7 +48,7 @@ fn policy() -> Policy {
 }
 
 fn settle(claim: u64, caller: Option<u64>, verdict: Verdict) -> Request {
-    Request::Settle { caller, policy: policy(), endings: vec![Ending { claim, id: item(), verdict }] }
+    Request::Settle { caller, policy: policy(), endings: vec![Ending::new(claim, item(), verdict)] }
 }
 
 /// With one item that is claimed and given back, a claim is as exclusive as a lock.
@@ -211,7 +211,7 @@ fn claim_both(scene: &mut Scene<State>) -> (u64, u64) {
 
 fn complete(caller: u64, claim: u64, id: Name) -> Request {
     let verdict = Verdict::Complete(Bytes::new(), Successors::default());
-    Request::Settle { caller: Some(caller), policy: policy(), endings: vec![Ending { claim, id, verdict }] }
+    Request::Settle { caller: Some(caller), policy: policy(), endings: vec![Ending::new(claim, id, verdict)] }
 }
 
 fn lists_of_claims(scene: &Scene<State>) -> usize {

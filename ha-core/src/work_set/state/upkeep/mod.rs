@@ -21,15 +21,19 @@ use retention::Cleaner;
 
 use super::claim::Claiming;
 use super::claim::claimer::Claimer;
+use super::shared::outlived;
 use super::{Core, Outputs, Part, Reply, Reset, wrap};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
+use crate::session::Outage;
 use crate::spi::{Conflict, Txn};
 use crate::time::Instant;
 
 #[derive(Debug, Default)]
 pub(super) struct Upkeep {
     rescuer: Rescuer,
+    /// After an outage, the other workers get until this time to return and store their results.
+    head_start_ends: Option<Instant>,
     recheck: Recheck,
     pub(super) cleaner: Cleaner,
     dead_retention: DeadRetention,
@@ -40,6 +44,7 @@ pub(super) struct Upkeep {
 pub(super) enum Task {
     Rescue,
     Reconcile,
+    TellOutlived,
     /// Like `DeleteDone`, while the store is full.
     MakeRoom,
     DeleteDone,
@@ -51,6 +56,7 @@ pub(super) enum Task {
 pub(crate) enum Step {
     Rescue(rescue::Step),
     Reconcile(reconcile::Step),
+    Outlived(outlived::Step),
     Done(retention::Step),
     Dead(dead_retention::Step),
     Orphan(dead_letters::Step),
@@ -59,7 +65,7 @@ pub(crate) enum Step {
 impl Upkeep {
     /// Whether a rescue may be about to make items ready.
     pub(super) fn expects_items(&self) -> bool {
-        self.rescuer.may_find_claims()
+        self.rescuer.may_find_claims() && (self.head_start_ends.is_none() || self.rescuer.includes_own())
     }
 
     pub(super) fn on_session_up(&mut self) {
@@ -80,6 +86,8 @@ impl Upkeep {
     }
 
     pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
+        self.head_start_ends = core.outage.map(Outage::others_return_by).filter(|end| now < *end);
+        core.outlived.tick(now);
         self.dead_retention.tick(core, now);
         self.rescuer.notice_doubts(&mut core.held);
     }
@@ -94,9 +102,11 @@ impl Upkeep {
     ) -> Option<(Step, Txn)> {
         match task {
             Task::Rescue => {
-                let is_asleep = claiming.is_asleep(core);
-                wrap(self.rescuer.next_request(core, is_asleep), Step::Rescue)
+                // A worker that is asleep leaves dead workers to the dispatchers, until it is woken.
+                let waits = claiming.is_asleep(core) || self.head_start_ends.is_some();
+                wrap(self.rescuer.next_request(core, waits), Step::Rescue)
             }
+            Task::TellOutlived => wrap(core.outlived.next_request(core.workers.me()), Step::Outlived),
             Task::Reconcile => wrap(self.recheck.next_request(core, out), Step::Reconcile),
             Task::MakeRoom if !self.cleaner.is_urgent() => None,
             Task::MakeRoom | Task::DeleteDone => wrap(self.cleaner.next_request(core, context), Step::Done),
@@ -122,6 +132,13 @@ impl Upkeep {
                 self.recheck.on_reply(step, reply, core, context.now, out);
                 None
             }
+            Step::Outlived(step) => {
+                let me = core.workers.me();
+                wrap(
+                    core.outlived.on_reply(step, reply, me, core.limits.value_bytes, context.now),
+                    Step::Outlived,
+                )
+            }
             Step::Done(step) => wrap(self.cleaner.on_reply(step, reply, core, context), Step::Done),
             Step::Dead(step) => wrap(self.dead_retention.on_reply(step, reply, core, context), Step::Dead),
             Step::Orphan(step) => wrap(OrphanLetters::on_reply(step, reply, core, context.now), Step::Orphan),
@@ -130,8 +147,9 @@ impl Upkeep {
 }
 
 impl Part for Upkeep {
-    fn next_wake(&self, _: &Core) -> Option<Instant> {
-        self.dead_retention.next_wake()
+    fn next_wake(&self, core: &Core) -> Option<Instant> {
+        let of_rescuer = if self.rescuer.may_find_claims() { self.head_start_ends } else { None };
+        [of_rescuer, core.outlived.next_wake(), self.dead_retention.next_wake()].into_iter().flatten().min()
     }
 
     /// Other workers continue where this one stops.
@@ -144,8 +162,8 @@ impl Part for Upkeep {
     }
 
     fn reset(&mut self, cause: Reset, _: &Core, _: &mut Outputs) {
-        // The retention of dead letters holds no entry of the store.
-        let Self { rescuer, recheck, cleaner, orphan_letters, dead_retention: _ } = self;
+        // The retention of dead letters holds no entry of the store, and each tick sets the head start.
+        let Self { rescuer, recheck, cleaner, orphan_letters, dead_retention: _, head_start_ends: _ } = self;
         match cause {
             // Their cursors and lists are from the other collections.
             Reset::Layout => {

@@ -8,6 +8,9 @@
 //! unchanged. A worker's name is never used again, so a living worker never loses a claim this way.
 //! The round ends by adding the tallies of dead workers to the own one, under the same guard.
 //!
+//! A rescue counts as a death, unless the worker is known to have
+//! [outlived](super::super::shared::outlived) its session.
+//!
 //! The rescuer also reads the own claim lists that are [in doubt](super::super::shared::held). It
 //! gives back the items in them that this process does not use, without counting an abandoned claim.
 
@@ -18,7 +21,7 @@ use crate::engine::Context;
 use crate::names::Name;
 use crate::session::LossReason;
 use crate::spi::{Committed, Conflict, Listing, Order, Page, Stamp, Txn};
-use crate::work_set::history::{AttemptEnd, Occasion};
+use crate::work_set::history::{AttemptEnd, OUTAGE, Occasion};
 use crate::work_set::lists::{Bundle, Terms, behind, is_prefetched, max_abandons_of, worker_of};
 use crate::work_set::record::{Counted, Record, Stage, Tally};
 use crate::work_set::state::claim::affinity::Affinity;
@@ -134,6 +137,11 @@ impl Rescuer {
         }
     }
 
+    /// Whether the round may still give back items of this process.
+    pub(crate) fn includes_own(&self) -> bool {
+        self.includes_own
+    }
+
     /// Whether the round may still make items ready.
     pub(crate) fn may_find_claims(&self) -> bool {
         matches!(self.phase, Phase::Preferred | Phase::All)
@@ -161,8 +169,8 @@ impl Rescuer {
 
     // Requests and replies ------------------------------------------------------------------------
 
-    /// A worker that `is_asleep` leaves dead workers to the dispatchers, until it is woken.
-    pub(crate) fn next_request(&mut self, core: &mut Core, is_asleep: bool) -> Option<(Step, Txn)> {
+    /// A worker that `waits` leaves the lists of others alone, unless it has to read its own.
+    pub(crate) fn next_request(&mut self, core: &mut Core, waits: bool) -> Option<(Step, Txn)> {
         let has_joined = core.workers.has_joined() && core.workers.is_known();
         if self.phase == Phase::Rest
             && let Some(list) = core.held.pop_doubted()
@@ -170,7 +178,7 @@ impl Rescuer {
             *self = self.round_for(list);
         }
         let has_own = self.includes_own || !core.held.doubted().is_empty();
-        if self.phase == Phase::Rest || !has_joined || (is_asleep && !has_own) {
+        if self.phase == Phase::Rest || !has_joined || (waits && !has_own) {
             return None;
         }
         let layout = &core.layout;
@@ -403,6 +411,8 @@ impl Found {
             is_prefetched: is_prefetched(name) && !planted(Bug::PrefetchCounted),
         });
         let occasion = Occasion { node: None, session: session_of(&self.worker).unwrap_or_default(), now };
+        let is_outage = core.has_outlived(occasion.session);
+        let reopen = |record: &Record| reopened(&core.excuse(record.clone()), terms, is_outage, occasion);
         let mut rest = Bundle::default();
         let mut is_whole = true;
         for (at, (list, id)) in self.bundle.items().enumerate() {
@@ -412,7 +422,7 @@ impl Found {
                 rest.add(list, id);
                 continue;
             }
-            let change = claimed.map(|(stamp, record)| (stamp, reopened(record, terms, occasion)));
+            let change = claimed.map(|(stamp, record)| (stamp, reopen(record)));
             let was_read = at < core.limits.items;
             match change {
                 Some((stamp, (record, position))) if was_read && draft.fits(&record, position, 1) => {
@@ -431,9 +441,14 @@ impl Found {
     }
 }
 
-/// Returns a claimed item as it is after its rescue. `terms` is `None` if its worker lives.
+/// Returns a claimed item as it is after its rescue. `terms` is `None` if its session lives.
 /// [`held`](super::super::shared::held) explains suspects.
-fn reopened(record: &Record, terms: Option<Terms>, occasion: Occasion<'_>) -> (Record, Position) {
+fn reopened(
+    record: &Record,
+    terms: Option<Terms>,
+    is_outage: bool,
+    occasion: Occasion<'_>,
+) -> (Record, Position) {
     let open = Record { stage: Stage::Open { due: 0 }, ..record.clone() };
     let Some(Terms { max_abandons, is_prefetched }) = terms else {
         return (open.claimed(), Position::after_release(record, occasion.now));
@@ -445,6 +460,10 @@ fn reopened(record: &Record, terms: Option<Terms>, occasion: Occasion<'_>) -> (R
             open,
             if record.is_survivor() { Position::Suspect } else { Position::Survivor(occasion.now) },
         );
+    }
+    if is_outage {
+        let noted = open.claimed().noting(occasion, AttemptEnd::Outage, OUTAGE);
+        return (noted, Position::after_release(record, occasion.now));
     }
     let noted = open.claimed().noting(occasion, AttemptEnd::Abandoned, "the worker died");
     let abandoned = noted.abandoned(max_abandons, occasion.now, DIED);

@@ -13,7 +13,7 @@ use ha_core::Grant;
 use ha_core::backend::lock;
 use ha_core::rate::Rate;
 use ha_core::spi::{Operation, Revision, SessionId};
-use ha_core::work_set::{Headers, Settings, Status};
+use ha_core::work_set::{AttemptEnd, Headers, Settings, Status};
 
 use super::burst::Unstored;
 use super::handlers::STREAMER;
@@ -61,6 +61,12 @@ rules! {
     /// A crash does not count against a prefetched item, unless it was a suspect. Under a limit, no
     /// prefetched claim starts (G335).
     Q13 PREFETCHING_IS_HARMLESS: OneStore,
+    /// A process counts no death against a claim that it has made itself (G417).
+    Q19 OUTAGES_COUNT_NOTHING: Alone,
+    /// A process does not give back an item whose handler has finished with a valid claim (G418).
+    Q20 RESULTS_ARE_KEPT: Alone,
+    /// An item that is not claimed is completed only for the latest attempt that has begun (G418).
+    Q21 LATE_RESULTS_ARE_DROPPED: OneStore,
 }
 
 /// How long it may take to drop a handler once the faults have ended.
@@ -86,6 +92,10 @@ pub(super) struct Notes {
     timelines: BTreeMap<String, Vec<Stored>>,
     /// All claims that the store has committed, by id and token.
     claims: BTreeMap<(String, u64), Claim>,
+    /// The token of the latest handler of each item.
+    latest: BTreeMap<String, u64>,
+    /// The process of the commit that is being checked.
+    committer: Option<Process>,
     /// The handlers that exist.
     handlers: BTreeMap<u64, Running>,
     /// The pending calls, each with its operation and its subject.
@@ -117,6 +127,7 @@ struct Claim {
     settings: Settings,
     period: usize,
     committed: u64,
+    claimant: Option<Process>,
     is_prefetched: bool,
     /// When its item was cancelled or removed.
     cancelled: Option<u64>,
@@ -124,6 +135,8 @@ struct Claim {
     is_restored: bool,
     /// What its handler has returned, and when.
     returned: Option<(Outcome, u64)>,
+    /// Whether its grant was valid then.
+    was_valid: bool,
     /// Whether its process was shutting down then.
     is_in_shutdown: bool,
     /// When its handler has to end.
@@ -195,10 +208,12 @@ impl Referee {
                     settings: if is_move { Settings::default() } else { settings },
                     period: notes.periods.len().saturating_sub(1),
                     committed: self.now(),
+                    claimant: notes.committer.clone(),
                     is_prefetched: self.sees_attempts(set) && set.is_prefetched(self, token),
                     cancelled: None,
                     is_restored: false,
                     returned: None,
+                    was_valid: false,
                     is_in_shutdown: false,
                     deadline: None,
                 };
@@ -207,6 +222,7 @@ impl Referee {
             }
             if !is_rollback {
                 self.check_change(&id, &before, after, settings);
+                self.check_late_result(notes, &id, &before, after);
                 self.check_end_of_claim(notes, &id, &before, after);
                 self.check_queue(&id, &notes.items, &items);
                 self.check_kept(&id, &before, after);
@@ -230,6 +246,7 @@ impl Referee {
             (State::Claimed { .. }, State::Waiting { .. }) => {
                 (before.payload == after.payload, RUNNING_ITEMS_STAY)
             }
+            (State::Waiting { .. } | State::Dead { .. }, State::Done) => return,
             (_, State::Done) => {
                 (before.state == State::Claimed { token: after.payload }, OUTCOMES_ARE_STORED)
             }
@@ -252,6 +269,41 @@ impl Referee {
         );
     }
 
+    /// Checks a result that replaces the rescue of its item. The result is the token of its claim.
+    fn check_late_result(&self, notes: &Notes, id: &str, before: &Stored, after: &Stored) {
+        if after.state != State::Done || !matches!(before.state, State::Waiting { .. } | State::Dead { .. }) {
+            return;
+        }
+        self.counters.add(Counter::RescueReplaced);
+        let claim = notes.claims.get(&(id.to_owned(), after.payload));
+        let is_latest = |claim: &Claim| {
+            notes.latest.get(id) == Some(&after.payload) || notes.was_rolled_back_since(claim)
+        };
+        let has_result =
+            |claim: &Claim| claim.was_valid && claim.cancelled.is_none_or(|_| notes.rolled_back.is_some());
+        self.require(
+            claim.is_some_and(|claim| is_latest(claim) && has_result(claim) && notes.is_committer_of(claim)),
+            format_args!("{LATE_RESULTS_ARE_DROPPED}: item {id} was {before:?}, and is done for {claim:?}"),
+        );
+    }
+
+    /// Checks how a process ends a claim of a session that it has outlived.
+    fn check_outage(&self, id: &str, claim: &Claim, before: &Stored, after: &Stored) {
+        let Some(attempt) = after.attempt_since(before) else { return };
+        self.count_if(attempt.end == AttemptEnd::Outage, Counter::OutageExcused);
+        self.require(
+            attempt.end != AttemptEnd::Abandoned || attempt.node.is_some(),
+            format_args!("{OUTAGES_COUNT_NOTHING}: the worker of item {id} has noted {attempt:?}"),
+        );
+        // Its rescuer, which names no node, comes first if the store keeps refusing the result.
+        let is_given_back = attempt.end == AttemptEnd::Outage && attempt.node.is_some();
+        let has_result = claim.was_valid && matches!(claim.returned, Some((Outcome::Complete, _)));
+        self.require(
+            !is_given_back || !has_result,
+            format_args!("{RESULTS_ARE_KEPT}: item {id} was given back after {:?}", claim.returned),
+        );
+    }
+
     fn check_end_of_claim(&self, notes: &mut Notes, id: &str, before: &Stored, after: &Stored) {
         let State::Claimed { token } = before.state else { return };
         let key = (id.to_owned(), token);
@@ -268,9 +320,12 @@ impl Referee {
         );
         self.count_if(after.state == State::Done, Counter::Completed);
         self.count_if(matches!(after.state, State::Dead { .. }), Counter::DeadLetter);
+        let claim = &notes.claims[&key];
         if self.sees_attempts(claim.set) {
-            let was_rolled_back = notes.rolled_back.is_some_and(|at| at >= claim.committed);
-            self.check_outcome(id, claim, was_rolled_back, before, after);
+            self.check_outcome(id, claim, notes.was_rolled_back_since(claim), before, after);
+        }
+        if notes.is_committer_of(claim) {
+            self.check_outage(id, claim, before, after);
         }
     }
 
@@ -278,7 +333,7 @@ impl Referee {
         let is_overdue = claim.deadline.is_some_and(|at| at <= self.now() + DRIFT);
         let is_spared = claim.is_prefetched && !before.is_suspect();
         self.require(
-            !is_spared || is_overdue || after.abandons == before.abandons,
+            !is_spared || is_overdue || after.abandons <= before.abandons,
             format_args!("{PREFETCHING_IS_HARMLESS}: a death counts against the prefetched item {id}"),
         );
         if self.choices().pace == Pace::Polling {
@@ -310,7 +365,8 @@ impl Referee {
             }
             // The result came too late, or a rollback restored a claim that had ended.
             _ => {
-                let is_rescued = after.abandons > before.abandons
+                let is_noted = |end| matches!(end, AttemptEnd::Abandoned | AttemptEnd::Outage);
+                let is_rescued = after.attempt_since(before).is_some_and(|attempt| is_noted(attempt.end))
                     || (is_spared && (after.is_survivor() || after.is_suspect()));
                 is_rescued || was_rolled_back
             }
@@ -365,6 +421,7 @@ impl Referee {
         let token = grant.token().as_u64();
         let notes = &mut *self.notes();
         notes.polls.insert(id.to_owned(), (process.index, self.now()));
+        notes.latest.insert(id.to_owned(), token);
         let key = (id.to_owned(), token);
         self.world.note(token ^ payload << 32);
         let claim = notes.claims.get(&key);
@@ -476,6 +533,16 @@ impl Referee {
 }
 
 impl Notes {
+    fn was_rolled_back_since(&self, claim: &Claim) -> bool {
+        self.rolled_back.is_some_and(|at| at >= claim.committed)
+    }
+
+    /// Whether the process that has made `claim` commits now.
+    fn is_committer_of(&self, claim: &Claim) -> bool {
+        let identity = |process: &Process| (process.index, process.incarnation);
+        claim.claimant.as_ref().map(identity) == self.committer.as_ref().map(identity)
+    }
+
     fn timeline(&mut self, id: &str) -> &mut Vec<Stored> {
         self.timelines.entry(id.to_owned()).or_insert_with(|| vec![Stored::default()])
     }
@@ -517,6 +584,7 @@ impl Handler {
             claim.is_in_shutdown =
                 notes.handlers.get(&self.number).is_some_and(|it| it.process.stop.is_cancelled());
             claim.returned = Some((outcome, self.referee.now()));
+            claim.was_valid = self.grant.is_valid();
         }
     }
 }
@@ -587,6 +655,7 @@ impl Drop for Call {
 impl CommitObserver for Referee {
     fn committed(&self, session: &SessionId, operations: &[Operation], revision: Revision) {
         self.notes().unstored.committed(session, operations, revision);
+        self.notes().committer = self.steps.process_of(session);
         for set in [self.choices().set, SCRATCH] {
             let concerns = |operation: &Operation| match operation.key().collection().segments() {
                 [_, name, .., part] => {

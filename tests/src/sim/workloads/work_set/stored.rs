@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ha_core::spi::Entry;
-use ha_core::work_set::{Settings, Status};
+use ha_core::work_set::{PastAttempt, Settings, Status};
 use serde_json::Value;
 
 use crate::sim::recorder::items::{Numbers, claims_in};
@@ -38,6 +38,7 @@ pub(super) struct Stored {
     pub(super) key: Option<String>,
     pub(super) position: u64,
     list: String,
+    history: String,
 }
 
 /// Times are those of the writer's wall clock, in nanoseconds since the world began.
@@ -78,6 +79,14 @@ impl Stored {
         self.list.ends_with("-v")
     }
 
+    /// The attempt that has ended between `before` and this state, if the history names one.
+    pub(super) fn attempt_since(&self, before: &Self) -> Option<PastAttempt> {
+        let last =
+            |item: &Self| serde_json::from_str::<Vec<PastAttempt>>(&item.history).ok()?.into_iter().next();
+        let earlier = last(before).map(|attempt| (attempt.number, attempt.time));
+        last(self).filter(|attempt| Some((attempt.number, attempt.time)) != earlier)
+    }
+
     /// Whether the `status` that a caller observed matches this stored state.
     pub(super) fn is(&self, status: Option<&Status>) -> bool {
         match (self.state, status) {
@@ -99,7 +108,7 @@ impl Stored {
         let (key, position) = if keyed.is_some() { (numbers.text(), numbers.next()?) } else { (None, 0) };
         let (tag, failures, abandons) = (numbers.nth(1)?, numbers.nth(2)?, numbers.next()?);
         let (time, token) = ((numbers.next()? * 1_000_000).saturating_sub(nanos(EPOCH)), numbers.next()?);
-        let (list, _reason) = (numbers.text()?, numbers.text()?);
+        let (list, reason) = (numbers.text()?, numbers.text()?);
         let payload = serde_json::from_slice::<Option<u64>>(numbers.0).ok()?.unwrap_or(0);
         let state = match (tag, token) {
             (0, _) => State::Waiting { due: time },
@@ -107,7 +116,10 @@ impl Stored {
             (1, _) => State::Done,
             _ => State::Dead { at: time },
         };
-        Some(Self { state, payload, failures, abandons, key, position, list })
+        // An open item has its history behind the reason, and a dead one in place of the list.
+        let history = if tag == 2 { &list } else { reason.rsplit_once('\u{1e}').unwrap_or_default().1 };
+        let history = history.to_owned();
+        Some(Self { state, payload, failures, abandons, key, position, list, history })
     }
 }
 
