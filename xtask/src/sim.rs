@@ -37,10 +37,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     // The number of new seeds per recipe and per slow recipe, and of seeds that two processes must
     // run identically. In the full check they exceed the first seed that catches each planted defect.
     let (fresh, if_slow, alike) = if tier == Tier::Ci { ("15", "5", "4") } else { ("2000", "500", "250") };
-    if tier == Tier::Ci {
-        // Building the simulator's tests also builds its binary.
-        executables::build(workspace, &[workspace.program("sim")?])?;
-    }
+    build(workspace, tier)?;
     let from = workspace.sample().first_seed().to_string();
     for (recipes, count) in [(QUICK, fresh), (SLOW, if_slow)] {
         for recipe in recipes {
@@ -51,8 +48,6 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
             ))?;
         }
     }
-    let combined = if tier == Tier::Ci { "1" } else { "60" };
-    command::run(&mut simulation(workspace, tier, &["--with", "all", "--from", &from, "--count", combined]))?;
     let mut defects = simulation(workspace, tier, &["defects"]);
     if tier == Tier::Ci {
         defects.args(["--sample", &workspace.sample().share_of("defects")]);
@@ -70,6 +65,23 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     }
     println!("two processes took the same course: {}", first.join(", "));
     Ok(Verdict::Passed)
+}
+
+/// Runs each recipe under each condition, on seeds that the commit chooses.
+pub(crate) fn conditions_stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
+    build(workspace, tier)?;
+    let from = workspace.sample().first_seed().to_string();
+    let count = if tier == Tier::Ci { "1" } else { "60" };
+    command::run(&mut simulation(workspace, tier, &["--with", "all", "--from", &from, "--count", count]))?;
+    Ok(Verdict::Passed)
+}
+
+/// Building the simulator's tests also builds the binary that a merge runs.
+fn build(workspace: &Workspace, tier: Tier) -> Result<(), Failure> {
+    if tier == Tier::Ci {
+        executables::build(workspace, &[workspace.program("sim")?])?;
+    }
+    Ok(())
 }
 
 /// The release build runs several times as many seeds, and takes minutes to compile.

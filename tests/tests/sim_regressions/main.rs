@@ -1,6 +1,6 @@
 //! Fixed seeds of the simulation beyond those of `sim`, above all those that once failed.
 //!
-//! The stage `sim` checks that two processes also run a seed alike.
+//! The stage `sim-seeds` checks that two processes also run a seed alike.
 
 mod bursts;
 mod restarts;
