@@ -14,7 +14,7 @@ use socket2::{SockRef, TcpKeepalive};
 use spki::SubjectPublicKeyInfoOwned;
 use spki::der::asn1::UintRef;
 use spki::der::{Decode, DecodePem};
-use tokio::net::{TcpStream, UnixStream};
+use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::relay::{ERROR, HEAD_BYTES, Link, OK, Packets, Relay, Stream, foreign_protocol};
@@ -92,7 +92,7 @@ impl Login<'_> {
         let (link, response, fingerprint) = match self.way {
             Way::Tcp { host, address, client } => self.open_tcp(relay, host, address, client).await?,
             Way::Socket(path) => {
-                let mut server = Packets::new(UnixStream::connect(path).await?).boxed();
+                let mut server = open_socket(path).await?;
                 let (greeting, _) = read_greeting(&mut server).await?;
                 let (library, response) = relay.greet(&greeting).await?;
                 (Link { library, server }, response, None)
@@ -333,6 +333,16 @@ fn room_of_key(packet: &[u8]) -> Option<usize> {
         return None;
     }
     modulus.checked_sub(PADDING)
+}
+
+#[cfg(unix)]
+async fn open_socket(path: &str) -> Result<Server, Refusal> {
+    Ok(Packets::new(tokio::net::UnixStream::connect(path).await?).boxed())
+}
+
+#[cfg(not(unix))]
+async fn open_socket(_: &str) -> Result<Server, Refusal> {
+    Err(Refusal::ByClient("this system has no Unix sockets; name a host in the URL".to_owned()))
 }
 
 /// Reads the first packet of a server, and whether that offers TLS. The library panics at a version
