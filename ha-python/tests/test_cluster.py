@@ -46,6 +46,22 @@ def test_the_item_of_a_crashed_worker_is_abandoned(hatk_cluster):
     assert abandonments == [1]
 
 
+def test_an_outage_keeps_a_result_and_counts_against_no_item(hatk_cluster):
+    a, b = hatk_cluster.connect("a", ttl=2), hatk_cluster.connect("b")
+    mails = b.work_set("mails")
+    mails.add("quick")
+    mails.add("slow")
+    quick, slow = a.work_set("mails").claim(2)
+    hatk_cluster.cut("a")
+    with pytest.raises(hatk.Unavailable, match="next session"):
+        quick.complete("sent")
+    assert not slow.is_valid
+    hatk_cluster.heal("a")
+    assert mails.wait_for("quick", timeout=PATIENCE).result == "sent"
+    item = mails.get("slow")
+    assert (item.abandonments, [attempt.end for attempt in item.history]) == (0, ["outage"])
+
+
 @on_asyncio
 async def test_a_crash_cancels_a_coroutine(hatk_cluster):
     begun = asyncio.Queue()

@@ -3,11 +3,12 @@
 use std::pin::pin;
 use std::time::Duration;
 
+use ha_core::spi::Entry;
 use ha_core::work_set::{AttemptEnd, Failure, Item, OnDeadLetter, Retry, Settled, Status};
-use ha_core::{Coordinator, Effect, ErrorKind};
+use ha_core::{Coordinator, Effect, ErrorKind, Grant};
 
-use super::handlers::{Handler, Handlers};
-use super::{NAME, add, counts, drained, ended, result_of, seen, take, work};
+use super::handlers::{Handler, Handlers, stop};
+use super::{NAME, add, counts, drained, ended, ids, part, result_of, seen, take, work};
 use crate::cases::common::CUT;
 use crate::faults::Fault;
 use crate::fixtures::{Context, abandon_after, name};
@@ -40,12 +41,18 @@ async fn heal(cx: &Context) {
     cx.inject(Fault::Heal(name(CUT_OFF))).await;
 }
 
+/// Waits until the store has ended the session of `grant`. Until then it may still apply its requests.
+async fn until_ended(cx: &Context, grant: &Grant) {
+    let is_its = |worker: &Entry| worker.owner() == Some(grant.session());
+    cx.until("the session ends", 10, async || !part(cx, "worker").await.iter().any(is_its)).await;
+}
+
 /// Cuts the node off, lets its handlers finish, and waits until its session has ended.
-async fn finish_in_an_outage(cx: &Context, node: &Coordinator, handlers: Vec<Handler>) {
-    let lock = node.mutex("witness").unwrap().acquire().await.unwrap();
+async fn finish_in_an_outage(cx: &Context, handlers: Vec<Handler>) {
+    let grant = handlers[0].attempt.grant();
     cut(cx).await;
     handlers.into_iter().for_each(Handler::finish);
-    cx.assert_within("the session ends", 10, lock.lost()).await;
+    until_ended(cx, &grant).await;
 }
 
 /// Has `other` rescue the items of the node that is cut off. It is paused, so it claims none.
@@ -73,6 +80,7 @@ async fn outages_make_no_suspect_and_no_dead_letter(cx: Context) {
         let mut running = handlers.take(3).await;
         cut(&cx).await;
         running[0].dropped(&cx).await;
+        until_ended(&cx, &running[0].attempt.grant()).await;
         heal(&cx).await;
     }
     let running = handlers.take(3).await;
@@ -125,7 +133,7 @@ async fn an_outage_does_not_count_although_another_attempt_has_begun(cx: Context
     assert_eq!(claims[0].abandonments(), 1);
     heal(&cx).await;
     // The node must not find the item free, and write it itself.
-    cx.until("the node has told", 20, async || !super::part(&cx, "control").await.is_empty()).await;
+    cx.until("the node has told", 20, async || !part(&cx, "control").await.is_empty()).await;
     cx.until("a claim takes the death back", 20, async || {
         assert!(claims.remove(0).release().await.unwrap().is_applied());
         claims = work_of_other.next(1).await.unwrap();
@@ -142,11 +150,10 @@ async fn a_deadline_that_passes_in_the_outage_is_no_failure(cx: Context) {
     let mut handlers = Handlers::new(&cx);
     handlers.spawn(work(&node), 1);
     let mut running = handlers.next().await;
-    let lock = node.mutex("witness").unwrap().acquire().await.unwrap();
     assert!(running.attempt.extend(cx.ttl() / 3).await.unwrap().is_applied());
     cut(&cx).await;
     running.dropped(&cx).await;
-    cx.assert_within("the session ends", 10, lock.lost()).await;
+    until_ended(&cx, &running.attempt.grant()).await;
     heal(&cx).await;
     assert_eq!(handlers.next().await.attempt.failures(), 0);
 }
@@ -159,16 +166,16 @@ async fn results_and_failures_are_stored_in_the_next_session(cx: Context) {
     let mut running = handlers.take(40).await;
     let last = running.pop().unwrap();
     let id = last.attempt.id().to_owned();
-    let lock = node.mutex("witness").unwrap().acquire().await.unwrap();
+    let grant = last.attempt.grant();
     cut(&cx).await;
     last.end(Err(Failure::permanent("hopeless")));
     running.into_iter().for_each(Handler::finish);
-    cx.assert_within("the session ends", 10, lock.lost()).await;
+    until_ended(&cx, &grant).await;
     heal(&cx).await;
     assert_eq!(drained(&cx, &work(&other)).await, [0, 0, 39, 1]);
     assert_eq!(seen(&work(&other), &id).await.reason(), "hopeless");
     handlers.assert_none_begins("a second attempt").await;
-    cx.until("no claim list remains", 20, async || super::part(&cx, "claim").await.is_empty()).await;
+    cx.until("no claim list remains", 20, async || part(&cx, "claim").await.is_empty()).await;
 }
 
 async fn a_result_and_its_successors_replace_a_rescue(cx: Context) {
@@ -178,13 +185,13 @@ async fn a_result_and_its_successors_replace_a_rescue(cx: Context) {
     handlers.spawn(work(&node), 3);
     let running = handlers.take(3).await;
     running[0].attempt.add_on_completion([Item::new("next", 7), Item::new("i-00002", 8)]).unwrap();
-    finish_in_an_outage(&cx, &node, running).await;
+    finish_in_an_outage(&cx, running).await;
     rescue(&cx, &other).await;
     heal(&cx).await;
     cx.until("the results are stored", 20, async || counts(&work(&other)).await == [1, 0, 3, 0]).await;
     let last = seen(&work(&other), "i-00002").await;
     assert_eq!((result_of(&last.status()), last.attempts()), (2, 1));
-    assert_eq!(super::part(&cx, "ready").await.len(), 1, "only the successor has a list");
+    assert_eq!(part(&cx, "ready").await.len(), 1, "only the successor has a list");
 }
 
 async fn the_result_of_a_kept_item_replaces_a_rescue(cx: Context) {
@@ -195,7 +202,7 @@ async fn the_result_of_a_kept_item_replaces_a_rescue(cx: Context) {
     for _ in 0..3 {
         handlers.next().await.end(Err(Failure::retry_after(Duration::ZERO, "still running")));
     }
-    finish_in_an_outage(&cx, &node, handlers.take(1).await).await;
+    finish_in_an_outage(&cx, handlers.take(1).await).await;
     rescue(&cx, &other).await;
     heal(&cx).await;
     assert_eq!(result_of(&ended(&cx, &work(&other), FIRST).await), 0);
@@ -207,7 +214,7 @@ async fn a_result_replaces_the_dead_letter_that_blocks_its_key(cx: Context) {
     work(&other).add_all([Item::new(FIRST, 1).key("shop"), Item::new("next", 2).key("shop")]).await.unwrap();
     let mut handlers = Handlers::new(&cx);
     handlers.spawn(work(&node).retry(Retry::default().max_abandons(1)), 1);
-    finish_in_an_outage(&cx, &node, handlers.take(1).await).await;
+    finish_in_an_outage(&cx, handlers.take(1).await).await;
     rescue(&cx, &other).await;
     assert_eq!(counts(&work(&other)).await, [1, 0, 0, 1]);
     heal(&cx).await;
@@ -222,14 +229,14 @@ async fn a_result_is_dropped_if_its_item_was_claimed_or_changed(cx: Context) {
     add(&work_of_other, 5).await;
     let mut handlers = Handlers::new(&cx);
     let runner = handlers.spawn(work(&node), 5);
-    finish_in_an_outage(&cx, &node, handlers.take(5).await).await;
-    super::handlers::stop(runner).await;
+    finish_in_an_outage(&cx, handlers.take(5).await).await;
+    stop(runner).await;
     let mut claims = Vec::new();
     while claims.len() < 2 {
         let next = work_of_other.next(2 - claims.len());
         claims.extend(cx.within("two items are claimed", 20, next).await.unwrap());
     }
-    assert_eq!(super::ids(&claims), [FIRST, "i-00001"]);
+    assert_eq!(ids(&claims), [FIRST, "i-00001"]);
     assert!(claims.pop().unwrap().release().await.unwrap().is_applied());
     assert!(work_of_other.replace(Item::new("i-00002", 2)).await.unwrap().is_applied());
     assert!(work_of_other.cancel("i-00003").await.unwrap().is_applied());
@@ -251,6 +258,7 @@ async fn a_caller_learns_that_its_result_is_kept(cx: Context) {
     let error = cx.within("the completion returns", 10, claim.complete(&7)).await.unwrap_err();
     assert_eq!((error.kind(), error.effect()), (ErrorKind::SessionLost, Effect::Unknown));
     assert!(error.to_string().contains("next session"), "{error}");
+    until_ended(&cx, &claim).await;
     // No handle keeps the work-set of this process alive.
     drop(claim);
     heal(&cx).await;
@@ -263,6 +271,7 @@ async fn a_completion_after_the_loss_is_not_kept(cx: Context) {
     let claim = take(&work(&node)).await;
     cut(&cx).await;
     cx.assert_within("the loss is reported", 10, claim.lost()).await;
+    until_ended(&cx, &claim).await;
     assert_eq!(claim.complete(&7).await.unwrap(), Settled::Stale);
     heal(&cx).await;
     cx.until("the item is ready", 20, async || counts(&work(&other)).await == [1, 0, 0, 0]).await;
