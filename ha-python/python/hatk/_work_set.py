@@ -150,8 +150,9 @@ class WorkSet(Handle[M]):
     async def complete_all(self, results: Mapping[Claim[M], object]) -> list[bool]:
         """Completes claims with their results, in as few requests as possible.
 
-        Returns for each whether it was still held. It raises `Unavailable` as `Claim.complete` does;
-        call it again with those that are still valid. A claim that adds items takes a request of its own.
+        Returns for each whether it was still held. It raises `Unavailable` as `Claim.complete`
+        does; then call it again with those that are still valid. A claim that adds items takes a
+        request of its own.
         """
         texts = {claim: to_json(result) for claim, result in results.items()}
         plain = [claim for claim in texts if not claim._successors]

@@ -58,7 +58,7 @@
 //! | PT5 | a member that joins or leaves moves at most one partition more than its share, and none between two other members | G171, G175 |
 //! | PT6 | when nothing has been disturbed for twice the bound, no healthy member loses a partition or is given one that another healthy member had | G171, G175 |
 //! | PT7 | only the member that is the elected assignor at that instant commits a change of the assignments, and each number that it gives the plan is larger than all before it | R11, G174 |
-//! | W1 | only the current claim completes an item, a completed item is not claimed, changed or completed again until it is deleted, and only one completion is accepted | G190, G194, G202 |
+//! | W1 | only the latest claim completes an item, a completed item is not claimed, changed or completed again until it is deleted, and only one completion is accepted | G190, G194, G202, G418 |
 //! | W2 | an item is reported as new once for each time that it was added, and it stays in the store until a caller removes it or its retention after completion has ended | G191, G202 |
 //! | W3 | at most one worker holds a claim of an item at any instant, with a larger token and a later attempt than every earlier one; an item is claimed only when it is ready and due, and no worker takes it from a valid claim | R1, R2, R3, G192, G193, G196 |
 //! | W4 | an applied settlement changed the item from that claim to the requested state, a stale or failed one did not complete it, and a result of another worker belongs to the claim that it names | G190, G193, G194 |
