@@ -8,7 +8,7 @@ use std::time::Duration;
 use ha_core::group::Profile;
 use ha_core::partition::Partitions;
 use ha_core::work_set::Retention;
-use ha_core::{Coordinator, Error};
+use ha_core::{Coordinator, Error, Failure};
 
 use super::{Fleet, PARTITIONS_PER_NODE, SAMPLE_EVERY, TTL, Trouble};
 use crate::sim::node::Node;
@@ -137,7 +137,11 @@ impl Node<Member> {
                 drop(items.add(&self.world.now().to_string(), &0).await);
             }
         };
-        let run = items.run_with(2, self, |node, _| async move {
+        let run = items.run_with(2, self, |node, attempt| async move {
+            // The judge compares the claims of one item, so in some runs each item gets two.
+            if node.own.fleet.trouble == Trouble::Absence && attempt.number() == 1 {
+                return Err(Failure::retry_after(Duration::ZERO, "once more"));
+            }
             node.own.fleet.referee().worked("work-set", &node.cluster);
             Ok(())
         });
