@@ -227,7 +227,7 @@ fn an_outage_keeps_a_result_and_counts_against_no_item(site: &Site) {
     site.wait("both commands run", || site.lines("begun").len() == 2);
     proxy.cut();
     site.write("quick", "");
-    site.wait("the session has ended", || site.json("work-set show w slow")["worker"].is_null());
+    site.wait("the session has ended", || !site.ok("hactl --json work-set list w").contains("session"));
     proxy.heal();
     assert_eq!(site.ok("hactl work-set wait w quick"), "1\n");
     site.wait("the other command runs again", || site.lines("begun").len() == 3);
