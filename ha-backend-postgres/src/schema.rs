@@ -11,7 +11,7 @@ use crate::config::PostgresConfig;
 use crate::error::malformed;
 
 /// The format that this release calls.
-const FORMAT: i32 = 5;
+const FORMAT: i32 = 6;
 
 const ROUTINES: &str = concat!(
     include_str!("sql/types.sql"),

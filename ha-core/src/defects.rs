@@ -182,8 +182,26 @@ defects! {
     TakenItemSettled,
     /// The verdict of a former session is stored although a later attempt has ended.
     LateResultStored,
+    /// The items of a vanished worker are rescued although its claims outlast its session.
+    ToleranceNotAwaited,
+    /// After a rollback, workers claim although a lost claim may still outlast its session.
+    LostClaimNotAwaited,
+    /// A claim follows the next session of its process, which the store does not know as its holder.
+    HeirUnrecorded,
+    /// A claim ends with its session although its work-set has a tolerance.
+    ToleranceIgnored,
+    /// A node whose workers crash takes suspects beside a node whose workers do not.
+    CrashesForgotten,
 
     // The keys of work-sets.
+    /// A key has more turns than its limit.
+    KeyLimitExceeded,
+    /// An item gets a turn before the earlier items of its key are claimed.
+    TurnBeforeStart,
+    /// An item starts although its key was paused, or its limit lowered, after it got its turn.
+    LowerKeyLimitMissed,
+    /// An item that is added to a key with room waits until another one ends.
+    RoomUnnoticed,
     /// An item with a key goes into a list although an earlier item of its key is open.
     QueueJumped,
     /// A retry gives the turn of its key to the next item.

@@ -82,6 +82,7 @@ mod names;
 mod note;
 pub mod runtime;
 pub mod setting;
+mod streak;
 mod sync;
 mod time;
 pub mod tls;

@@ -16,8 +16,8 @@
 -- `ignored := f()` stands for `perform f()` in code that each call runs. It needs no executor.
 
 -- The formats that this schema serves. Format 5 only adds routines, a table, and fields at the end of
--- answers. A process refuses a schema that lacks its own.
-create or replace function ha.formats() returns int[] language sql immutable as $$ select array[4, 5] $$;
+-- answers. Format 6 knows the limits of keys. A process refuses a schema that lacks its own.
+create or replace function ha.formats() returns int[] language sql immutable as $$ select array[4, 5, 6] $$;
 
 create or replace function ha.span(micros bigint) returns interval language sql immutable as $$
     select micros * interval '1 microsecond'

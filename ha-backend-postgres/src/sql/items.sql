@@ -3,14 +3,15 @@
 
 -- Reads a stored item: eight numbers, two texts, and the payload with its headers. The first text of
 -- a done item is the end of its retention, in hexadecimal milliseconds. An item with a key begins with
--- the number 2, its key and its position.
+-- the number 2, its key and its position. After the number 3, one more number follows those.
 create or replace function ha.read_item(value bytea, out until text, out payload bytea)
 language plpgsql immutable as $$
 declare n bigint[] := '{0,0}';
 begin
-    if get_byte(value, 0) = 2 then
+    if get_byte(value, 0) in (2, 3) then
         n := ha.read_number(value, 1);
         n := ha.read_number(value, (n[2] + n[1])::int);
+        if get_byte(value, 0) = 3 then n := ha.read_number(value, n[2]::int); end if;
     end if;
     for field in 1 .. 9 loop
         n := ha.read_number(value, n[2]::int);

@@ -276,6 +276,7 @@ declare
     since text := ha.hex_millis(rows[1].added); suffix text := 'sql.' || to_hex(revision);
     new ha.outbox; removed record; added record; stored record; rank text; list bytea; item bytea;
     key bytea; tail bytea; n bigint[]; place_in_queue bigint; bytes int := 0; letter bytea;
+    added_at bytea; wakes_workers bool := false;
     lost_keys constant bytea := 'it has a key, and its work-set was deleted before it was committed';
     -- For each item that goes into a list.
     lists bytea[]; is_delayed bool[]; ids bytea[]; sizes int[];
@@ -303,12 +304,13 @@ begin
             item := E'\\x02'::bytea || ha.number(length(key)) || key || ha.number(place_in_queue);
             if place_in_queue > 0 then list := ''; end if;
         end if;
-        letter := case when key is not null and home = base then ha.number(ha.micros(new.added - to_timestamp(0)) / 1000) end;
+        added_at := ha.number(ha.micros(new.added - to_timestamp(0)) / 1000);
+        letter := case when key is not null and home = base then added_at end;
         item := item || case when letter is null
             then E'\\x0100'::bytea || ha.number(added.priority) || E'\\x000000'::bytea || ha.number(added.due)
-                || E'\\x00'::bytea || ha.number(length(list)) || list || E'\\x00'::bytea
+                || added_at || ha.number(length(list)) || list || E'\\x00'::bytea
             else E'\\x0102'::bytea || ha.number(added.priority) || E'\\x000000'::bytea || letter
-                || E'\\x0000'::bytea || ha.number(length(lost_keys)) || lost_keys
+                || added_at || E'\\x00'::bytea || ha.number(length(lost_keys)) || lost_keys
         end || added.payload;
         stored := ha.store_item(items, new.id, item, revision);
         continue when stored.born is null;
@@ -322,13 +324,26 @@ begin
             continue;
         end if;
         ready := ready + 1;
-        if key is not null then perform ha.append_to_queue(home, key, tail, new.id, revision); end if;
+        if key is not null then
+            perform ha.append_to_queue(home, key, tail, new.id, revision);
+            -- A tail that begins with 2 has room for this item. A notice makes a worker give it a turn.
+            if get_byte(tail, 0) = 2 then
+                insert into ha.entry values (home || ha.place('turn'), convert_to(suffix || '-' || ready, 'UTF8'),
+                    revision, revision, null, E'\\x02'::bytea || ha.number(length(key)) || key || E'\\x0000'::bytea);
+                wakes_workers := true;
+            end if;
+        end if;
         continue when list = '';
         lists := lists || list;
         is_delayed := is_delayed || (added.due <> 0);
         ids := ids || new.id;
         sizes := sizes || length(added.payload);
     end loop;
+    if wakes_workers or true = any (is_delayed) then
+        -- Waiting workers watch neither `later` nor the notices. They read both when a worker leaves. So they
+        -- are told that a worker has come and gone.
+        watchers := watchers || ha.send_change(base || ha.place('worker'), 'sql', revision, revision);
+    end if;
     if ids is null then return; end if;
     with listed as (
         insert into ha.entry
@@ -339,11 +354,6 @@ begin
         group by delayed, name returning place, name
     ) select watchers || array(select unnest(ha.send_change(place, name, revision, revision)) from listed)
     into watchers;
-    if true = any (is_delayed) then
-        -- Waiting workers do not watch `later`. They read it when a worker leaves, since that one may
-        -- have delayed an item. So they are told that a worker has come and gone.
-        watchers := watchers || ha.send_change(base || ha.place('worker'), 'sql', revision, revision);
-    end if;
 end $$;
 
 -- Adds `counts` to the tally `sql`: ready, claimed, done and dead. A worker that takes this tally over

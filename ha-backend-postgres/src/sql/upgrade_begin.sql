@@ -1,4 +1,4 @@
--- Upgrades the store of the high-availability toolkit. Processes of format 4 can go on; stop older ones.
+-- Upgrades the store of the high-availability toolkit. Processes of the formats 4 and 5 can go on; stop older ones.
 -- Run all of this in one transaction, as the owner of the store or as a superuser.
 --
 -- It changes no existing table, and the transactions of services can go on meanwhile.
@@ -8,7 +8,7 @@ set local lock_timeout = '1s';
 
 do $$
 begin
-    if not ha.formats() <@ array[1, 2, 3, 4, 5] then
+    if not ha.formats() <@ array[1, 2, 3, 4, 5, 6] then
         raise 'the store has the formats %, of a later release', ha.formats();
     end if;
     -- The new objects belong to the owner of the others. A superuser hands them over at the end,

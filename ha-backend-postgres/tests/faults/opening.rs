@@ -89,9 +89,9 @@ async fn a_foreign_schema_and_a_newer_format_are_refused() {
     let serve = |formats| {
         sql(&server, &format!("create or replace function ha.formats() returns int[] return array{formats}"))
     };
-    serve("[5, 6]");
+    serve("[6, 7]");
     session(&server.url()).await;
-    serve("[6]");
+    serve("[7]");
     refused(&server.url(), Incompatible, "upgrade this program").await;
 }
 

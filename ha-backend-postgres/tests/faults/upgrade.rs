@@ -120,7 +120,7 @@ async fn an_upgraded_store_equals_a_new_one() {
     for definition in sql(&server, definitions).split('\x0c') {
         assert!(upgraded.split('\x0c').any(|it| it == definition), "the upgrade lacks {definition}");
     }
-    sql(&server, "create or replace function ha.formats() returns int[] return array[1, 2, 3, 4, 5, 6]");
+    sql(&server, "create or replace function ha.formats() returns int[] return array[1, 2, 3, 4, 5, 6, 7]");
     let refused = client(&server.url()).await.batch_execute(&script).await.unwrap_err();
     assert!(format!("{refused:?}").contains("later release"), "{refused:?}");
 }
@@ -162,7 +162,7 @@ async fn an_owner_without_rights_on_the_database_upgrades() {
     );
     sql(&server, "grant connect on database app to keeper");
     session(&format!("postgres://keeper@{}/app", server.address())).await;
-    assert_eq!(sql(&server, "select ha.formats()"), "{4,5}");
+    assert_eq!(sql(&server, "select ha.formats()"), "{4,5,6}");
 }
 
 async fn an_upgrade_that_is_held_up_or_cut_off_is_done_again() {

@@ -35,6 +35,7 @@ pub use crate::store::Watch;
 pub use crate::time::Timestamp;
 pub use crate::work_set::backlog::Backlog;
 pub use crate::work_set::dead_letters::DeadLetters;
+pub use crate::work_set::key_report::LimitedKey;
 pub use crate::work_set::report::{BlockedKey, InterruptedKey, ItemInfo, ItemState, WorkSetInfo, Worker};
 pub use gauges::Gauges;
 pub use node::{Holding, NodeInfo, Role};

@@ -13,12 +13,11 @@ use crate::report::{Cause, Problem, ProcessInfo, TaskState};
 use crate::session::Kind;
 use crate::time::Timestamp;
 use crate::visible::first_few;
+use crate::work_set::key_report::KeyWait;
 use crate::work_set::report::{BLOCKED_KEYS, BlockedKey, InterruptedKey};
-use crate::work_set::samples::{Crowd, Sample, Samples};
+use crate::work_set::samples::{Crowd, LONG_WAIT, Sample, Samples};
 
 const MINUTE: Duration = Duration::from_secs(60);
-/// A longer wait is a problem: for a lock, or of an item for a worker.
-const LONG_WAIT: Duration = Duration::from_secs(5 * 60);
 /// A planned hand-over leaves an election vacant for less than this.
 const HAND_OVER: Duration = Duration::from_secs(3);
 /// This many failures in a row are no accident: of the leaders of an election, or of one item.
@@ -251,6 +250,35 @@ fn judge_hindrances(samples: &Samples, found: &mut Findings<'_>) {
              restart {node}, and set a deadline"
         );
         found.add(Cause::LongWait, *since, message);
+    }
+    if let Some(KeyWait { key, since, running, worker }) = &samples.key_wait {
+        let node = worker.node.as_ref().unwrap_or(&worker.session);
+        let message = format!(
+            "keeps items of the key {key} waiting behind {running}, which runs on {node}; \
+             set a deadline if it hangs, or raise the limit of the key"
+        );
+        found.add(Cause::LongWait, Some(*since), message);
+    }
+    if !samples.paused_keys.is_empty() {
+        let keys = counted(samples.paused_keys.len() as u64, "paused key");
+        found.add(Cause::Paused, None, format!("has {keys}: {}", first_few(&samples.paused_keys)));
+    }
+    if let Some(wait) = samples.wait_after_rollback {
+        let message = format!(
+            "starts no item until a worker has waited for its outage tolerance of {wait:?}, \
+             because the store may have lost claims"
+        );
+        found.add(Cause::Recovering, None, message);
+    }
+    if let Some(wait) = samples.wait_for_vanished {
+        let message =
+            format!("leaves the items of a vanished worker alone for its outage tolerance of {wait:?}");
+        found.add(Cause::WorkerAway, None, message);
+    }
+    if !samples.crashing_workers.is_empty() {
+        let nodes = first_few(&samples.crashing_workers);
+        let message = format!("offers few items to {nodes}, where workers keep crashing; see the log there");
+        found.add(Cause::HeldBack, None, message);
     }
     if !samples.failing_workers.is_empty() {
         let nodes = first_few(&samples.failing_workers);

@@ -117,7 +117,7 @@ causes! {
     Unstable = "unstable", Warning;
     /// The leader has resigned cleanly, and there is no candidate.
     Vacant = "vacant", Notice;
-    /// The first waiter of a lock has waited for five minutes, or a key has for a cancelled handler.
+    /// The first waiter of a lock has waited for five minutes, or an item has for its key.
     LongWait = "long-wait", Warning;
     /// Partitions have no member.
     NoMember = "no-member", Critical;
@@ -135,7 +135,7 @@ causes! {
     Retrying = "retrying", Warning;
     /// A work-set has dead letters.
     DeadLetters = "dead-letters", Warning;
-    /// An operator has paused a work-set or a job.
+    /// An operator has paused a work-set, a key or a job.
     Paused = "paused", Notice;
     /// The time of a job has been over for a minute, and no node has begun the run.
     Overdue = "overdue", Critical;
@@ -151,7 +151,7 @@ causes! {
     Restarted = "restarted", Warning;
     /// A task reports [`Unfit`](super::TaskState::Unfit).
     Unfit = "unfit", Warning;
-    /// A worker or a member gets little work, because all of it fails there. Or a task reports
+    /// A worker or a member gets little work, because all of it fails or crashes there. Or a task reports
     /// [`HeldBack`](super::TaskState::HeldBack).
     HeldBack = "held-back", Warning;
     /// A task reports [`Stalled`](super::TaskState::Stalled).
@@ -160,7 +160,7 @@ causes! {
     NotReporting = "not-reporting", Critical;
     /// A stored record cannot be read.
     Unreadable = "unreadable", Critical;
-    /// The store holds back new grants.
+    /// The store holds back new grants, or a work-set waits for claims that the store may have lost.
     Recovering = "recovering", Warning;
     /// A dead letter keeps the later items of its key from running.
     BlockedKeys = "blocked-keys", Critical;
@@ -198,6 +198,8 @@ causes! {
     ManualFailover = "manual-failover", Warning;
     /// A crash or a failover of the store would lose items, the records of jobs, or shared values.
     Volatile = "volatile", Warning;
+    /// A worker has vanished, and its items wait for it because their work-set has an outage tolerance.
+    WorkerAway = "worker-away", Warning;
     /// The data is open to clients without a login, although this process has one.
     Exposed = "exposed", Critical;
 }

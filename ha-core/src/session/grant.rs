@@ -445,8 +445,16 @@ impl Grant {
 
     /// Keeps a shutdown in its first phase until the grant is [ended](Self::end) or dropped.
     pub(crate) fn let_finish(self) -> Self {
-        lock(&self.0.end).unfinished = Some(self.0.life.unfinished());
+        self.let_finish_in(&self.0.life);
         self
+    }
+
+    /// The same for a shutdown of `session`, which now carries the grant.
+    pub(crate) fn let_finish_in(&self, session: &Arc<Lifetime>) {
+        let mut end = lock(&self.0.end);
+        if end.reason.is_none() {
+            end.unfinished = Some(session.unfinished());
+        }
     }
 
     /// For how long it has been held.

@@ -8,8 +8,10 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use tokio::sync::Notify;
+use tokio::sync::futures::Notified;
 use tokio_util::sync::CancellationToken;
 
+use super::bridge::Bridge;
 use super::format::Format;
 use super::span::Span;
 use super::throttle::Throttle;
@@ -103,6 +105,8 @@ pub(crate) struct Lifetime {
     /// Unique numbers for the names of the entries that this session creates.
     numbers: AtomicU64,
     valid_until: AtomicU64,
+    /// Like `valid_until`, but it stays when it has passed. It is never later than the end of the session.
+    proven_until: AtomicU64,
     renewed_at: AtomicU64,
     suspect: AtomicBool,
     standing_changed: Notify,
@@ -116,8 +120,9 @@ pub(crate) struct Lifetime {
     reason: OnceLock<LossReason>,
     works: Mutex<BTreeMap<u64, String>>,
     throttle: Throttle,
-    /// Replaces the deadline, in a lifetime that is no session's own.
+    /// Each replaces the deadline, in a lifetime that is no session's own.
     span: OnceLock<Span>,
+    bridge: OnceLock<Bridge>,
 }
 
 impl Lifetime {
@@ -137,6 +142,7 @@ impl Lifetime {
             generation: format.lineage.generation(),
             numbers: AtomicU64::new(1),
             valid_until: AtomicU64::new(valid_until.nanos()),
+            proven_until: AtomicU64::new(valid_until.nanos()),
             renewed_at: AtomicU64::new(0),
             suspect: AtomicBool::new(false),
             standing_changed: Notify::new(),
@@ -148,19 +154,35 @@ impl Lifetime {
             works: Mutex::default(),
             throttle: Throttle::new(),
             span: OnceLock::new(),
+            bridge: OnceLock::new(),
         };
         Arc::new(life(Some(Arc::new(life(None)))))
     }
 
     /// A lifetime that lasts as long as `span`. It has the clock and the session id of `first`.
     pub(super) fn of_span(first: &Self, span: Span) -> Arc<Self> {
-        let session = Arc::clone(&first.session);
-        let both =
-            Self::new(session, Arc::clone(&first.runtime), first.epoch, Format::default(), first.now());
-        // The shutdown of a session ends the grants of a span, so this needs no twin of its own.
-        let life = Arc::clone(both.lasting());
+        let life = first.derived();
         life.span.get_or_init(|| span);
         life
+    }
+
+    /// A lifetime that lasts as long as `bridge`. It also has the base of tokens of `first`.
+    pub(super) fn of_bridge(first: &Self, bridge: Bridge) -> Arc<Self> {
+        let life = first.derived();
+        life.raise_token_base(first.token_base());
+        life.bridge.get_or_init(|| bridge);
+        life
+    }
+
+    fn derived(&self) -> Arc<Self> {
+        let session = Arc::clone(&self.session);
+        let both = Self::new(session, Arc::clone(&self.runtime), self.epoch, Format::default(), self.now());
+        // It ends in the shutdown of a session, so it needs no twin of its own.
+        Arc::clone(both.lasting())
+    }
+
+    pub(super) fn bridge(&self) -> Option<&Bridge> {
+        self.bridge.get()
     }
 
     pub(super) fn span(&self) -> Option<&Span> {
@@ -242,11 +264,16 @@ impl Lifetime {
 
     /// The deadline, or zero once it has been seen to have passed.
     pub(crate) fn valid_until(&self) -> Instant {
-        if self.span().is_some() {
+        if self.span().is_some() || self.bridge().is_some() {
             // The clock is read first, so the sum is never too late.
             return self.now() + self.remaining();
         }
         Instant::from_nanos(self.valid_until.load(Ordering::Acquire))
+    }
+
+    /// The store keeps the session at least until this instant, which may have passed.
+    pub(super) fn proven_until(&self) -> Instant {
+        Instant::from_nanos(self.proven_until.load(Ordering::Acquire))
     }
 
     /// Whether grants of this session may be acted on at this instant.
@@ -264,6 +291,9 @@ impl Lifetime {
         }
         if let Some(span) = self.span() {
             return span.remaining();
+        }
+        if let Some(bridge) = self.bridge() {
+            return bridge.remaining();
         }
         // Clear a deadline that has passed. An `extend` that read the clock earlier then fails its swap.
         let now = self.runtime.now().nanos();
@@ -285,6 +315,9 @@ impl Lifetime {
             let alive = self.runtime.now().nanos() < current && !self.over.is_cancelled();
             alive.then(|| current.max(until.nanos()))
         });
+        if extended.is_ok() {
+            self.proven_until.fetch_max(until.nanos(), Ordering::AcqRel);
+        }
         extended.is_ok()
     }
 
@@ -292,6 +325,16 @@ impl Lifetime {
     pub(crate) fn shorten(&self, until: Instant) {
         self.lasting.iter().for_each(|lasting| lasting.shorten(until));
         self.valid_until.fetch_min(until.nanos(), Ordering::AcqRel);
+        self.proven_until.fetch_min(until.nanos(), Ordering::AcqRel);
+        self.announce_standing();
+    }
+
+    /// Completes when the standing has changed, or the deadline has moved back.
+    pub(super) fn standing_changed(&self) -> Notified<'_> {
+        self.standing_changed.notified()
+    }
+
+    pub(super) fn announce_standing(&self) {
         self.standing_changed.notify_waiters();
     }
 
@@ -365,6 +408,8 @@ impl Lifetime {
     /// Ends every grant of this session. The first reason stays.
     pub(crate) fn end(&self, reason: LossReason) {
         self.lasting.iter().for_each(|lasting| lasting.end(reason));
+        // The session is closed in the store next.
+        self.proven_until.fetch_min(self.now().nanos(), Ordering::AcqRel);
         self.end_own(reason);
     }
 

@@ -15,6 +15,7 @@
 //! | `timing`, `outages` | say which outage a session survives, and which one it has had |
 //! | `lifetime`, `grant` | what a holder sees: a token, validity, and the reason of a loss |
 //! | `span` | the validity of a term that two sessions carry |
+//! | `bridge` | the validity of a claim that outlasts its session |
 //! | `watchdog`, `guarded` | end the grants at the deadline, and the work that they guard |
 //! | `shared` | the state that the supervisor shares with the engines |
 //! | `running` | counts the servers and runners that a shutdown waits for |
@@ -26,6 +27,7 @@
 //! | `events`, `meters` | report to the service |
 
 mod admission;
+pub(crate) mod bridge;
 mod client;
 pub(crate) mod commands;
 mod connection;

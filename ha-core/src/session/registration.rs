@@ -192,6 +192,9 @@ impl Registration {
         self.shared.emit(Event::Predecessor { session: owner.to_string(), death: proof });
         if let Some(death) = proof {
             log::info!(session = %owner, reason = %death, "a dead predecessor has the name of this node");
+            if death != Death::Own {
+                self.shared.note_dead_predecessor(owner.clone());
+            }
             match self.take_over(&entry, &owner, death).await {
                 Err(error) if error.kind() == ErrorKind::Unsupported => {}
                 result => return result,
@@ -333,7 +336,9 @@ pub(crate) struct Assertions {
 
 /// The number of the protocol that this process follows. Raise it with a feature that a process
 /// with a lower number would break, and refuse that feature while such a process is registered.
-const PROTOCOL: u32 = 1;
+///
+/// With 2, a work-set can have an outage tolerance and limits for its keys.
+const PROTOCOL: u32 = 2;
 
 /// The stored value of a registration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

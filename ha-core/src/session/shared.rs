@@ -30,7 +30,7 @@ use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::names::Name;
 use crate::runtime::{Backoff, BoxFuture, ForkGuard, Instant, Runtime};
-use crate::spi::{Capabilities, Lineage, Renewal, Txn};
+use crate::spi::{Capabilities, Lineage, Renewal, SessionId, Txn};
 use crate::sync::lock;
 use crate::time::Timestamp;
 use crate::token::Token;
@@ -149,6 +149,8 @@ pub(crate) struct Shared {
     closed: CancellationToken,
     admission: Admission,
     outages: Outages,
+    /// The session that had the name of this node, if its process is proven dead.
+    dead_predecessor: OnceLock<SessionId>,
     servers: Arc<Running>,
     runners: Arc<Running>,
     next_listener: AtomicU64,
@@ -190,6 +192,7 @@ impl Shared {
             closed: CancellationToken::new(),
             admission: Admission::default(),
             outages: Outages::default(),
+            dead_predecessor: OnceLock::new(),
             servers: Running::new(),
             runners: Running::new(),
             next_listener: AtomicU64::new(1),
@@ -211,6 +214,14 @@ impl Shared {
 
     pub(crate) fn outages(&self) -> &Outages {
         &self.outages
+    }
+
+    pub(super) fn note_dead_predecessor(&self, session: SessionId) {
+        self.dead_predecessor.get_or_init(|| session);
+    }
+
+    pub(crate) fn dead_predecessor(&self) -> Option<&SessionId> {
+        self.dead_predecessor.get()
     }
 
     pub(crate) fn identity(&self) -> &Identity {

@@ -17,7 +17,8 @@
 //!   second reading finds it.
 //! * **Its successors are there**, because its completion has created them before the cut. So are the items
 //!   that its handler has added, in each work-set with the same cut.
-//! * **The earlier items of its key have ended** before the cut, so they do not run again.
+//! * **The earlier items of its key have ended** before the cut, so they do not run again. That holds for a
+//!   key with the limit 1.
 //!
 //! An open item that vanishes between the readings may have ended before the cut or after it. If it stayed
 //! in the backup, it could add its successors a second time. So the caller then creates the [`pause`], which
@@ -438,12 +439,12 @@ impl<V> Rebuilt<V> {
             }
             let mut tail = Tail::default();
             for id in blocker.into_iter().chain(open.into_iter().map(|(_, id)| id)) {
-                let place = if tail.end() == 0 { Place::First(0) } else { Place::Waiting(tail.end()) };
+                let place = if tail.end() == 0 { Place::FIRST } else { Place::Waiting(tail.end()) };
                 places.insert(id.clone(), InQueue { key: key.clone(), place });
                 tail.ids.push(id.clone());
                 if tail.end().is_multiple_of(PAGE) {
                     self.push(&queues.pages, queues.page(key, tail.start).name().clone(), tail.encode());
-                    tail = Tail { start: tail.end(), ids: Vec::new() };
+                    tail = Tail::empty(tail.end());
                 }
             }
             self.push(&queues.tails, key.clone(), tail.encode());

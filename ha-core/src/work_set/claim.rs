@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::ops::Deref;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use super::item::{Item, Start};
 use super::options::Policy;
 use super::record::Record;
 use super::settings::has_no_keys;
-use super::state::{Attempts, Ending, Request, State, Successors, Verdict};
+use super::state::{Attempts, Completion, Ending, Request, State, Successors, Verdict};
 use super::{driver, encode};
 use crate::contain::contain;
 use crate::defects::{Bug, planted};
@@ -219,7 +219,8 @@ impl<T> Claim<T> {
     }
 
     /// Checks that the claim is still valid, and sets its [deadline](super::WorkSet::deadline) to
-    /// `span` from now.
+    /// `span` from now. With an [outage tolerance](super::WorkSet::set_outage_tolerance) it does not ask the
+    /// store, so it works in an outage too.
     ///
     /// # Errors
     /// `Unavailable`: the deadline is unchanged.
@@ -232,7 +233,7 @@ impl<T> Claim<T> {
 
     async fn finish<R: Serialize + ?Sized>(&self, result: &R, next: Successors) -> Result<Settled, Error> {
         let result = encode(&mut BytesMut::new(), "complete item", self.id(), result)?;
-        let settled = self.settle("complete item", Verdict::Complete(result, next)).await?;
+        let settled = self.settle("complete item", self.ticket.completion(result, next)).await?;
         self.ticket.end_grant();
         Ok(settled)
     }
@@ -365,10 +366,18 @@ impl Claimed {
         (self.claim, self.id.clone())
     }
 
+    /// Corrects the result of an extension. The machine does not know when a tolerance has run out.
+    pub(super) fn unless_expired(&self, extended: Settled) -> Settled {
+        if self.grant.loss() == Some(LossReason::Expired) { Settled::Stale } else { extended }
+    }
+
     pub(super) async fn extend(&self, span: Duration) -> Result<Settled, Error> {
         let request = |caller| Request::Extend { caller, claims: vec![self.number_and_id()], span };
         let mut results = self.engine.call("extend claim", &self.engine.callers.extends, request).await?;
-        results.pop().ok_or_else(|| closed("extend claim", self.id.as_str()))
+        results
+            .pop()
+            .map(|it| self.unless_expired(it))
+            .ok_or_else(|| closed("extend claim", self.id.as_str()))
     }
 }
 
@@ -380,6 +389,8 @@ pub(super) struct Ticket {
     policy: Policy,
     /// Whether the payload was decoded for a handler or a caller.
     is_handed_out: AtomicBool,
+    /// When that was, in milliseconds since 1970.
+    started: AtomicU64,
     /// Whether the handler has read the payload.
     is_begun: AtomicBool,
     has_ended: AtomicBool,
@@ -396,6 +407,7 @@ impl Ticket {
             claimed,
             policy,
             is_handed_out: AtomicBool::default(),
+            started: AtomicU64::default(),
             is_begun: AtomicBool::default(),
             has_ended: AtomicBool::default(),
             in_use: Mutex::new(in_use),
@@ -410,6 +422,7 @@ impl Ticket {
     /// panic of the conversion is a failure of the item.
     pub(super) fn decode<T: DeserializeOwned>(&self) -> Option<T> {
         self.is_handed_out.store(true, Ordering::Relaxed);
+        self.started.store(self.engine.shared().timestamp().as_millis(), Ordering::Relaxed);
         let error = match contain(|| serde_json::from_slice(&self.payload)) {
             Ok(Ok(item)) => return Some(item),
             Ok(Err(error)) => error,
@@ -432,6 +445,11 @@ impl Ticket {
         );
         self.settle_in_background(Verdict::Bury(reason));
         None
+    }
+
+    /// The verdict on a claim whose work has succeeded.
+    pub(super) fn completion(&self, result: Bytes, successors: Successors) -> Verdict {
+        Verdict::Complete(Completion { result, successors, started: self.started.load(Ordering::Relaxed) })
     }
 
     /// The verdict on a claim whose work has failed.

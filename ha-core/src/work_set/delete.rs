@@ -199,6 +199,10 @@ impl<T> WorkSet<T> {
     /// Has the machine move all turns on. Returns whether there are queues after that.
     async fn end_queues(&self, reading: &Reading, layout: &Layout) -> Result<bool, Error> {
         let Some(queues) = layout.queues() else { return Ok(false) };
+        // The queue of a paused key would not move.
+        for window in reading.all(&queues.windows).await? {
+            self.set_key_limit(window.key().name().as_str(), None).await?;
+        }
         if has_any(reading, queues.all()).await? {
             self.engine
                 .call(DELETE, &self.engine.callers.settles, |caller| Request::Sweep { caller })
@@ -255,7 +259,7 @@ struct Rest {
     /// The lists of all kinds, and the dead letters.
     lists: Vec<Entry>,
     tallies: Vec<Entry>,
-    /// The settings, the records of claims, cancellations and outages, and the pause.
+    /// The settings, the records of claims, cancellations, outages and crashes, and the pause.
     settings: Vec<Entry>,
 }
 
@@ -271,7 +275,7 @@ impl Rest {
         }
         let mut settings = Vec::new();
         let pause = standing_key(Kind::WorkSet, name);
-        for key in [&layout.settings, &layout.cancellations, &layout.outlived, &pause] {
+        for key in [&layout.settings, &layout.cancellations, &layout.outlived, &layout.crashes, &pause] {
             settings.extend(reading.one(key).await?);
         }
         settings.extend(reading.all(layout.ledger.collection()).await?);

@@ -6,12 +6,15 @@ use std::time::Duration;
 
 use super::claim::{Claimed, Settled, Ticket};
 use super::item::Status;
-use super::state::{Delivery, Existing, NewClaim, Request, State, Want};
+use super::lists::tolerance_of;
+use super::options::Policy;
+use super::state::{Delivery, Ending, Existing, NewClaim, Request, State, Verdict, Want};
 use crate::defects::{Bug, Part, planted};
 use crate::engine::{Callers, Driver, Engine, Grants};
 use crate::error::Error;
+use crate::names::Name;
 use crate::rate::clock::read_clock;
-use crate::session::{Grant, Lifetime, LossReason};
+use crate::session::{Grant, Lifetime, LossReason, bridge};
 use crate::spi::{Guard, Txn};
 
 /// The kind of this recipe's grants, in events and metrics.
@@ -66,6 +69,7 @@ impl Driver for State {
                 callers.grants.get(claim).inspect(|grant| grant.end_by(at + WATCHDOG_DELAY));
             }
             Delivery::Lost { claim, reason } => end_grant(engine, claim, reason),
+            Delivery::Resumed { claims } => resume(engine, claims, life),
             Delivery::ReadClock => read_clock(engine, life, Request::Clock),
         }
     }
@@ -91,12 +95,18 @@ fn make_tickets(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, 
     let mut tickets = Vec::with_capacity(claims.len());
     for new in claims {
         let token = token(&new);
+        let tolerance =
+            if planted(Bug::ToleranceIgnored) { None } else { tolerance_of(new.list.key().name()) };
+        let own_life = tolerance.map_or_else(|| Arc::clone(life), |tolerance| bridge::begin(life, tolerance));
         // The fence needs both guards. The list outlives a claim while it has others, and the item
         // stays unchanged if a rollback loses the claim.
         let fence = (Guard::Unchanged(new.item), Some(Guard::Held(new.list)));
-        let grant = Grant::numbered(GRANT_KIND, engine.name().clone(), token, fence, Arc::clone(life))
-            .covering(|| Part::Named(new.id.to_string()))
-            .let_finish();
+        let grant = Grant::numbered(GRANT_KIND, engine.name().clone(), token, fence, own_life)
+            .covering(|| Part::Named(new.id.to_string()));
+        grant.let_finish_in(life);
+        if tolerance.is_some() {
+            bridge::watch(engine.shared(), grant.clone());
+        }
         if let Some(span) = want.policy.deadline {
             grant.end_by(life.now() + span + WATCHDOG_DELAY);
         }
@@ -110,6 +120,20 @@ fn make_tickets(engine: &Arc<Engine<State>>, want: Want, claims: Vec<NewClaim>, 
     engine.callers.grants.insert_all(engine.shared(), grants);
     // If the caller has stopped waiting, the tickets are dropped and give their items back.
     engine.callers.claims.answer(want.caller, Ok(tickets));
+}
+
+/// Lets the present session carry these claims. Those that have run out meanwhile are given back.
+fn resume(engine: &Arc<Engine<State>>, claims: Vec<(u64, Name)>, life: Option<&Arc<Lifetime>>) {
+    let Some(life) = life else { return };
+    let mut endings = Vec::new();
+    for (claim, id) in claims {
+        // Without a grant, the verdict of the holder is on its way.
+        if engine.callers.grants.get(claim).is_some_and(|grant| !bridge::resume(&grant, life)) {
+            end_grant(engine, claim, LossReason::Expired);
+            endings.push(Ending::new(claim, id, Verdict::Outage));
+        }
+    }
+    engine.request(Request::Settle { caller: None, policy: Policy::default(), endings });
 }
 
 /// The token of a claim is the revision of its commit (P4).

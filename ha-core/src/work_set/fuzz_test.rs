@@ -6,8 +6,9 @@ use bytes::Bytes;
 
 use super::headers::{self, Headers};
 use super::lists::{Bundle, Cancellations, List, Part};
-use super::queues::{InQueue, Parked, Place, Tail, Turn};
-use super::record::{Condition, IdleWorker, Keeping, Record, Stage, Tally, Worker};
+use super::queues::{InQueue, Notice, Parked, Place, Tail, Turn};
+use super::record::{Condition, IdleWorker, Keeping, Record, Stage, Tally, Times, Worker};
+use super::window::{Slot, SlotState, Window};
 use crate::fuzz::{self, Random};
 use crate::names::Name;
 
@@ -48,8 +49,9 @@ fn an_item_is_read_back_also_after_a_mutation() {
             Stage::Done { .. } => (list, None),
             _ if random.flag() => (list, None),
             Stage::Open { .. } if random.flag() => (None, Some(Place::Waiting(position))),
-            _ => (list, Some(Place::First(position))),
+            _ => (list, Some(Place::Admitted { position, others: random.below(3) as u32 })),
         };
+        let started = if matches!(stage, Stage::Done { .. }) { random.number() } else { 0 };
         let record = Record {
             stage,
             list,
@@ -58,6 +60,7 @@ fn an_item_is_read_back_also_after_a_mutation() {
             failures: random.number() as u32,
             abandons: random.number() as u32,
             reason: random.text(),
+            times: Times { added: random.number(), started },
             ..Record::ready(random.number() as i8, 0, random.bytes().into())
         };
         let decode = |bytes: &[u8]| Record::decode(&Bytes::copy_from_slice(bytes));
@@ -71,8 +74,11 @@ fn lists_are_read_back_also_after_a_mutation() {
         let list = List { bytes: random.number(), ids: random.list(8, name) };
         assert_eq!(List::measure(&list.encode()), Some((list.bytes, list.ids.len())));
         round_trip(random, list, List::encode, List::decode);
-        let parts = random.list(3, |random| Part { list: name(random), ids: random.list(4, name) });
-        round_trip(random, Bundle { parts }, Bundle::encode, Bundle::decode);
+        let mut parts = random.list(3, |random| Part { list: name(random), ids: random.list(4, name) });
+        parts.retain(|part| !part.ids.is_empty());
+        let bundle =
+            Bundle { parts, heir: random.flag().then(|| Name::internal("s-1")), has_left: random.flag() };
+        round_trip(random, bundle, Bundle::encode, Bundle::decode);
         let cancellations = Cancellations {
             count: random.number(),
             ids: random.list(3, name),
@@ -85,11 +91,21 @@ fn lists_are_read_back_also_after_a_mutation() {
 #[test]
 fn queues_are_read_back_also_after_a_mutation() {
     fuzz::run(|random| {
-        let tail = Tail { start: random.number(), ids: random.list(8, name) };
+        let tail = Tail { start: random.number(), ids: random.list(8, name), has_room: random.flag() };
         round_trip(random, tail, Tail::encode, Tail::decode);
-        let turn = |random: &mut Random| Turn { key: key(random), position: random.number() };
-        let turns = random.list(3, turn);
-        round_trip(random, turns, |turns| Turn::encode_all(turns), Turn::decode_all);
+        let turn = |random: &mut Random| Turn { key: key(random), position: random.number().max(1) };
+        let notices = random.list(3, |random| match random.below(4) {
+            0 => Notice::Review(key(random)),
+            1 => Notice::Withdrawn { turn: turn(random), id: name(random) },
+            _ => Notice::Ended(turn(random)),
+        });
+        round_trip(random, notices, |notices| Notice::encode_all(notices), Notice::decode_all);
+        let slots = random.list(3, |random| {
+            let states = [SlotState::Listed, SlotState::Started, SlotState::Withdrawn(name(random))];
+            Slot { position: random.number(), state: states[random.below(3) as usize].clone() }
+        });
+        let window = Window { next: random.number(), slots };
+        round_trip(random, window, Window::encode, Window::decode);
         let (list, at) = random.flag().then(|| (name(random), random.number())).unzip();
         let parked = Parked { turn: turn(random), id: name(random), list, at };
         round_trip(random, parked, Parked::encode, Parked::decode);
@@ -119,6 +135,7 @@ fn workers_and_tallies_are_read_back_also_after_a_mutation() {
             dispatches_keys,
             keeping,
             condition: random.pick(&[Condition::Unstated, Condition::Failing, Condition::Serving]),
+            crashes: random.below(3) as u32,
         };
         round_trip(random, worker, |worker| worker.encode(), Worker::decode);
         let idle = IdleWorker { wanted: random.number() as usize };

@@ -9,13 +9,13 @@ use std::time::Duration;
 use super::Settings;
 use super::backlog::Backlog;
 use super::layout::Layout;
-use super::lists::worker_of;
+use super::lists::Bundle;
 use super::record::{Condition, Worker};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::Reading;
 use crate::runtime::within;
-use crate::spi::Revision;
+use crate::spi::{Entry, Revision};
 use crate::time::Timestamp;
 
 /// An idle worker claims an item in far less time. The margin is for clocks that differ.
@@ -36,10 +36,13 @@ pub(super) fn should_claim(backlog: &Backlog, settings: Settings, now: Timestamp
 pub(super) async fn workers(reading: &Reading, layout: &Layout) -> Result<Vec<String>, Error> {
     let before = tallies(reading, layout).await?;
     let claims = reading.all(&layout.claims).await?;
-    let busy: BTreeSet<Name> = claims.iter().filter_map(|list| worker_of(list.key().name())).collect();
+    let holder = |list: &Entry| Bundle::decode(list.value())?.holder(list.key().name());
+    let busy: BTreeSet<Name> = claims.iter().filter_map(holder).collect();
+    // The ready items may be suspects, which a node with crashes leaves to others.
+    let takes_any = |it: Worker| it.claims && it.condition != Condition::Failing && it.crashes == 0;
     let mut idle = Vec::new();
     for worker in reading.all(&layout.workers).await? {
-        if Worker::decode(worker.value()).is_some_and(|it| it.claims && it.condition != Condition::Failing)
+        if Worker::decode(worker.value()).is_some_and(takes_any)
             && !busy.contains(worker.key().name())
             && let Some(session) = worker.owner()
             && let Some(process) = reading.process_of(session.as_str()).await?

@@ -13,7 +13,7 @@ use super::encode;
 use super::headers::{self, Headers};
 use super::history::PastAttempt;
 use super::queues::{InQueue, parse_key};
-use super::record::{Record, Stage, Tally};
+use super::record::{Record, Stage, Tally, Times};
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::session::Shared;
@@ -59,7 +59,8 @@ impl<T> Item<T> {
     }
 
     /// Sets the key: any text of 1 to 180 bytes, such as the id of a customer. Items with the same
-    /// key run one at a time, in the order of their additions.
+    /// key start in the order of their additions. They run one at a time, unless the key has
+    /// [another limit](super::WorkSet::set_key_limit).
     ///
     /// The work-set must [have keys](super::WorkSet::enable_keys).
     pub fn key(mut self, key: impl Into<String>) -> Self {
@@ -105,12 +106,11 @@ impl<T: Serialize> Item<T> {
     pub(super) fn to_record(&self, shared: &Shared) -> Result<(Name, Record), Error> {
         let payload = encode(&mut BytesMut::new(), "add item", &self.id, &self.payload)?;
         let payload = headers::append(payload, &self.headers, &self.id)?;
-        let due = match self.start {
-            Start::Now => 0,
-            start => start.due(shared.runtime().wall_clock()),
-        };
+        let wall = shared.runtime().wall_clock();
+        let due = self.start.due(wall);
+        let times = Times { added: Timestamp::of(wall).as_millis(), started: 0 };
         let queue = self.key.as_deref().map(|key| parse_key(key, &self.id)).transpose()?.map(InQueue::new);
-        Ok((Name::parse(&self.id)?, Record { queue, ..Record::ready(self.priority, due, payload) }))
+        Ok((Name::parse(&self.id)?, Record { queue, times, ..Record::ready(self.priority, due, payload) }))
     }
 }
 
@@ -220,6 +220,29 @@ impl<T> Seen<T> {
         }
     }
 
+    /// When the item was added, replaced or redriven, by the wall clock of that process. `None` if a
+    /// process of an earlier release has written the item.
+    #[must_use]
+    pub fn added(&self) -> Option<Timestamp> {
+        known(self.record.times.added)
+    }
+
+    /// When the attempt began that has completed the item, by the wall clock of its worker. `None` unless
+    /// the item is done, and if that worker was of an earlier release.
+    #[must_use]
+    pub fn started(&self) -> Option<Timestamp> {
+        known(self.record.times.started)
+    }
+
+    /// When the completion or the cancellation of the item was stored, or when it became a dead letter.
+    #[must_use]
+    pub fn ended(&self) -> Option<Timestamp> {
+        match self.record.stage {
+            Stage::Open { .. } => None,
+            Stage::Done { at, .. } | Stage::Dead { at } => known(at),
+        }
+    }
+
     /// How often the item was claimed.
     #[must_use]
     pub fn attempts(&self) -> u32 {
@@ -261,6 +284,11 @@ impl<T> Seen<T> {
     pub fn history(&self) -> Vec<PastAttempt> {
         self.record.history.attempts()
     }
+}
+
+/// A stored time, unless it is 0.
+pub(super) fn known(millis: u64) -> Option<Timestamp> {
+    (millis > 0).then(|| Timestamp::from_millis(millis))
 }
 
 impl<T: DeserializeOwned> Seen<T> {

@@ -15,6 +15,7 @@ const KEYED: &str = "keyed";
 const SETTINGS: &str = "settings";
 const CANCELLED: &str = "cancelled";
 const OUTLIVED: &str = "outlived";
+const CRASHES: &str = "crashes";
 const LIST: Rule = Rule::PORTABLE.with_unique_names();
 
 collections! {
@@ -32,6 +33,7 @@ collections! {
     OF_QUEUES:
     TAILS = Declaration::new(KIND, "tail", Rule::PORTABLE).below(KEYED);
     PAGES = Declaration::new(KIND, "page", Rule::PORTABLE).below(KEYED);
+    WINDOWS = Declaration::new(KIND, "window", Rule::PORTABLE).below(KEYED);
     TURNS = Declaration::new(KIND, "turn", LIST.named_by_sessions()).below(KEYED);
     BLOCKED = Declaration::new(KIND, "blocked", Rule::PORTABLE).below(KEYED);
     INTERRUPTED = Declaration::new(KIND, "interrupted", Rule::PORTABLE).below(KEYED);
@@ -41,7 +43,7 @@ collections! {
     /// These are the same with and without keys.
     COMMON:
     TALLIES = Declaration::new(KIND, "tally", LIST.named_by_sessions());
-    CONTROL = Declaration::new(KIND, "control", Rule::PORTABLE.only(&[SETTINGS, CANCELLED, OUTLIVED]));
+    CONTROL = Declaration::new(KIND, "control", Rule::PORTABLE.only(&[SETTINGS, CANCELLED, OUTLIVED, CRASHES]));
     LEDGER = Declaration::new(KIND, "rate", ledger::RULE);
     /// PostgreSQL counts the rows that it has yet to flush.
     OUTBOX = Declaration::new(KIND, "outbox", Rule::new(Content::Local).only(&["rows"]));
@@ -90,6 +92,8 @@ pub(super) struct Layout {
     pub(super) cancellations: Key,
     /// The latest sessions that their workers have outlived, also in `control`.
     pub(super) outlived: Key,
+    /// The latest crashes of workers, also in `control`.
+    pub(super) crashes: Key,
     /// The record of recent claims. Each claim under a limit writes it.
     pub(super) ledger: Key,
     /// `Some` if the work-set has keys.
@@ -113,6 +117,7 @@ impl Layout {
             settings: CONTROL.of(name).key(Name::internal(SETTINGS)),
             cancellations: CONTROL.of(name).key(Name::internal(CANCELLED)),
             outlived: CONTROL.of(name).key(Name::internal(OUTLIVED)),
+            crashes: CONTROL.of(name).key(Name::internal(CRASHES)),
             ledger: LEDGER.of(name).key(Name::internal(ledger::USES)),
             queues: None,
         }
@@ -128,6 +133,7 @@ impl Layout {
         let queues = Queues {
             tails: TAILS.of(name),
             pages: PAGES.of(name),
+            windows: WINDOWS.of(name),
             turns: TURNS.of(name),
             blocked: BLOCKED.of(name),
             interrupted: INTERRUPTED.of(name),

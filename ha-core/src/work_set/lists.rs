@@ -19,6 +19,11 @@ const SUSPECTS: &str = "-s";
 const SURVIVORS: &str = "-v";
 /// The suffix in the name of a claim list of kept items, and of the list that those items name.
 const KEPT: &str = "-k";
+/// Follows the worker in the name of a claim list with a tolerance, in place of a dot. Earlier releases
+/// find no worker in such a name, so they never rescue its items.
+const TOLERANT: char = ',';
+/// Stands in the place of an heir if the worker [has left](Bundle::has_left). No worker has this name.
+const LEFT: &str = "left";
 
 /// The value of a list in `ready`, `later` or `done`. `bytes` is the size of its items' payloads,
 /// so that a reader can size its request.
@@ -71,6 +76,11 @@ impl List {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Bundle {
     pub(super) parts: Vec<Part>,
+    /// The worker that holds the claims in a later session of their process. It is stored as a part
+    /// without ids.
+    pub(super) heir: Option<Name>,
+    /// Whether the process has shut down, so that the claims end with its session. It is stored likewise.
+    pub(super) has_left: bool,
 }
 
 /// The ids that were taken from one list.
@@ -81,6 +91,20 @@ pub(super) struct Part {
 }
 
 impl Bundle {
+    pub(super) fn of(parts: Vec<Part>) -> Self {
+        Self { parts, ..Self::default() }
+    }
+
+    /// The same list without its items.
+    pub(super) fn emptied(&self) -> Self {
+        Self { parts: Vec::new(), heir: self.heir.clone(), has_left: self.has_left }
+    }
+
+    /// The worker that holds the claims of this list, whose name is `name`.
+    pub(super) fn holder(&self, name: &Name) -> Option<Name> {
+        self.heir.clone().or_else(|| worker_of(name))
+    }
+
     /// Adds an item of `list`.
     pub(super) fn add(&mut self, list: &Name, id: &Name) {
         match self.parts.last_mut().filter(|part| part.list == *list) {
@@ -110,6 +134,10 @@ impl Bundle {
             writer.bytes(list.as_str().as_bytes());
             write_ids(&mut writer, ids);
         }
+        for name in self.heir.iter().map(Name::as_str).chain(self.has_left.then_some(LEFT)) {
+            writer.bytes(name.as_bytes());
+            write_ids(&mut writer, &[]);
+        }
         writer.finish().into()
     }
 
@@ -120,7 +148,14 @@ impl Bundle {
         }
         let mut bundle = Self::default();
         while !reader.is_empty() {
-            bundle.parts.push(Part { list: read_name(&mut reader)?, ids: read_ids(&mut reader)? });
+            let part = Part { list: read_name(&mut reader)?, ids: read_ids(&mut reader)? };
+            if !part.ids.is_empty() {
+                bundle.parts.push(part);
+            } else if part.list.as_str() == LEFT {
+                bundle.has_left = true;
+            } else {
+                bundle.heir = Some(part.list);
+            }
         }
         Some(bundle)
     }
@@ -191,13 +226,13 @@ pub(super) fn read_ids(reader: &mut Reader<'_>) -> Option<Vec<Name>> {
 
 /// The worker in the name of a claim list.
 pub(super) fn worker_of(name: &Name) -> Option<Name> {
-    let (worker, _) = name.as_str().rsplit_once('.')?;
+    let (worker, _) = name.as_str().rsplit_once(['.', TOLERANT])?;
     Name::parse(worker).ok()
 }
 
 /// A name that sorts directly behind all claim lists of `worker`.
 pub(super) fn behind(worker: &Name) -> Name {
-    // In those names a '.' follows the worker, and '/' is the next character.
+    // In those names a ',' or a '.' follows the worker, and '/' is the next character.
     Name::internal(format!("{worker}/"))
 }
 
@@ -207,12 +242,44 @@ pub(super) struct Terms {
     pub(super) max_abandons: u32,
     /// Whether a runner has asked for more items than it could begin.
     pub(super) is_prefetched: bool,
+    pub(super) origin: Origin,
+    /// For how long the claims outlast the session of the worker.
+    pub(super) tolerance: Option<Duration>,
+}
+
+/// Tells a process from the others, and shows whether another one may be its restart.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Origin {
+    /// A hash of the name of its node, without the process id. 0 means unknown.
+    pub(super) node: u32,
+    /// When it began to use the work-set, in milliseconds since 1970.
+    pub(super) since: u64,
 }
 
 /// The name of a claim list.
 pub(super) fn claims_name(worker: &Name, number: u64, terms: Terms) -> Name {
-    let mark = if terms.is_prefetched { "-1" } else { "" };
-    Name::internal(format!("{worker}.{number:08x}-{:x}{mark}", terms.max_abandons))
+    let Terms { max_abandons, is_prefetched, origin: Origin { node, since }, tolerance } = terms;
+    let options =
+        format_args!("{number:08x}-{max_abandons:x}-{}-{node:x}-{since:x}", u8::from(is_prefetched));
+    Name::internal(match tolerance {
+        Some(tolerance) => format!("{worker}{TOLERANT}{options}-{:x}", tolerance.as_millis()),
+        None => format!("{worker}.{options}"),
+    })
+}
+
+/// The process in the name of a claim list. Earlier releases write none.
+pub(super) fn origin_of(name: &Name) -> Option<Origin> {
+    let mut options = options_of(name).skip(2);
+    let origin = Origin { node: options.next()?.try_into().ok()?, since: options.next()? };
+    (origin.node != 0).then_some(origin)
+}
+
+/// For how long the claims of a list outlast the session of their worker.
+pub(super) fn tolerance_of(name: &Name) -> Option<Duration> {
+    if !name.as_str().contains(TOLERANT) {
+        return None;
+    }
+    options_of(name).nth(4).map(Duration::from_millis)
 }
 
 /// Whether the name of a claim list says that its items may not have begun.
@@ -227,7 +294,7 @@ pub(super) fn max_abandons_of(name: &Name) -> Option<u32> {
 
 /// The options at the end of a name.
 fn options_of(name: &Name) -> impl Iterator<Item = u64> {
-    let tail = name.as_str().rsplit_once('.').map_or("", |(_, tail)| tail);
+    let tail = name.as_str().rsplit_once(['.', TOLERANT]).map_or("", |(_, tail)| tail);
     tail.split('-').skip(1).map_while(|field| u64::from_str_radix(field, 16).ok())
 }
 

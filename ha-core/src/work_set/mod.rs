@@ -10,6 +10,7 @@
 // `runner.rs`             `run_with`, with `attempt.rs`, and `service.rs` for tower
 // `options.rs`            `Retry` with the back-off of a failed item, and `Retention`
 // `settings.rs`           what is stored with the work-set: its limits, and whether it has keys
+// `key_limits.rs`         how many items of each key run at once
 // `claim.rs`, `stream.rs` a claimed item; a stream of them. `unstarted.rs` has those that wait
 // `polls.rs`              how a runner or a stream gets the polls of kept items
 // `item.rs`               an item that is added or read
@@ -17,8 +18,9 @@
 // `dead_letters.rs`       finding, redriving and deleting dead letters by a filter
 // `delete.rs`             deleting the work-set
 // `layout.rs`             the collections
-// `record.rs`, `lists.rs` the stored format, with `queues.rs`, `headers.rs` and `history.rs`
-// `report.rs`             the view of operators
+// `record.rs`, `lists.rs` the stored format, with `queues.rs`, `window.rs`, `fields.rs`, `headers.rs`
+//                         and `history.rs`
+// `report.rs`             the view of operators, with `key_report.rs`
 // `backlog.rs`            how many items wait, and since when; `samples.rs` says why
 
 mod attempt;
@@ -29,12 +31,15 @@ mod claim;
 pub(crate) mod dead_letters;
 mod delete;
 mod driver;
+mod fields;
 #[cfg(test)]
 mod fuzz_test;
 mod headers;
 mod history;
 mod idle;
 mod item;
+mod key_limits;
+pub(crate) mod key_report;
 pub(crate) mod layout;
 mod lists;
 pub(crate) mod moving;
@@ -53,6 +58,7 @@ mod stream;
 #[cfg(test)]
 mod tests;
 mod unstarted;
+mod window;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -92,7 +98,7 @@ use layout::Layout;
 use lists::List;
 use options::Policy;
 use record::{Record, Stage};
-use state::{Ending, Limits, Request, State, Successors, Verdict, Want};
+use state::{Ending, Limits, Process, Request, State, Successors, Want};
 
 /// A work queue with retries and dead letters. Each item is completed once, by the worker that
 /// claims it first.
@@ -138,10 +144,10 @@ use state::{Ending, Limits, Request, State, Successors, Verdict, Want};
 /// * Only the latest claim of an item can change it. On an earlier claim, `complete`, `fail`,
 ///   `release` and `extend` report that, and change nothing.
 /// * The items of a worker that dies can be claimed again within the granted ttl plus the backend's
-///   expiry slack.
+///   expiry slack, and the [outage tolerance](Self::set_outage_tolerance) if there is one.
 /// * Items that are due are claimed by priority, then by how long they have been due. That holds
-///   for new, delayed and retried items alike. Items with the same [key](Self::enable_keys) run one
-///   at a time, in the order of their additions.
+///   for new, delayed and retried items alike. Items with the same [key](Self::enable_keys) start in
+///   the order of their additions, and run one at a time or up to a [limit](Self::set_key_limit).
 /// * Every item that is added ends: as done, as cancelled, or as a dead letter with its reason.
 ///
 /// # Not promised
@@ -177,7 +183,7 @@ impl<T> WorkSet<T> {
     pub const UNSTORED_RESULTS: usize = state::UNSTORED_MAX;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
-        let state = || State::new(name.clone(), shared.identity().node.clone(), shared.capabilities());
+        let state = || State::new(name.clone(), Process::of(shared), shared.capabilities());
         let make = || (state(), WorkSetCallers::default());
         let engine = Engine::of(shared, "work-set", &name, make);
         Self { engine, policy: Policy::default(), payload: PhantomData }
@@ -457,7 +463,7 @@ impl<T> WorkSet<T> {
             match one {
                 Ok((ticket, result)) => {
                     tickets.push(ticket);
-                    endings.push(ticket.ending(Verdict::Complete(result, Successors::default())));
+                    endings.push(ticket.ending(ticket.completion(result, Successors::default())));
                     refusals.push(None);
                 }
                 Err(error) => refusals.push(Some(error)),
@@ -496,14 +502,16 @@ impl<T> WorkSet<T> {
     {
         let identify = |claim: &'a Claim<T>| {
             let ticket = claim.ticket();
-            ticket.refuse_foreign("extend claims", &self.engine).map(|()| ticket.number_and_id())
+            ticket.refuse_foreign("extend claims", &self.engine).map(|()| ticket)
         };
-        let claims = claims.into_iter().map(identify).collect::<Result<Vec<_>, _>>()?;
-        let mut settled = Vec::with_capacity(claims.len());
+        let tickets = claims.into_iter().map(identify).collect::<Result<Vec<_>, _>>()?;
+        let mut settled = Vec::with_capacity(tickets.len());
         // Each claim may need two guards: one for its item, and one for its list.
-        for chunk in claims.chunks((self.engine.shared().capabilities().operations_max / 2).max(1)) {
-            let request = |caller| Request::Extend { caller, claims: chunk.to_vec(), span };
-            settled.extend(self.engine.call("extend claims", &self.engine.callers.extends, request).await?);
+        for chunk in tickets.chunks((self.engine.shared().capabilities().operations_max / 2).max(1)) {
+            let claims = chunk.iter().map(|ticket| ticket.number_and_id()).collect();
+            let request = |caller| Request::Extend { caller, claims, span };
+            let results = self.engine.call("extend claims", &self.engine.callers.extends, request).await?;
+            settled.extend(chunk.iter().zip(results).map(|(ticket, result)| ticket.unless_expired(result)));
         }
         Ok(settled)
     }

@@ -4,6 +4,7 @@
 //! are in milliseconds since 1970.
 
 use std::borrow::Cow;
+use std::fmt::Write;
 
 use bytes::Bytes;
 
@@ -21,12 +22,18 @@ pub(super) const FORMAT: u8 = 1;
 
 /// The first byte of an item with a key. The key and the position follow, then an ordinary item.
 const WITH_KEY: u8 = 2;
+/// The same for an item that has got its turn beside others. Their number follows the position.
+const BESIDE_OTHERS: u8 = 3;
 
 /// Stands between the reason of an open item and its history.
 ///
 /// Earlier releases drop what they do not know, and an open item has no spare field. They take the
 /// history for a part of the reason, and keep it until they store another reason.
 const HISTORY_MARK: char = '\u{1e}';
+
+/// How a history begins. A done item has its [`Times`] in that place, which earlier releases take for
+/// a history that they cannot read.
+const HISTORY_START: &str = "[{";
 
 /// The first byte of a [`Letter`] with a time. No UTF-8 text has it.
 const LETTER_MARK: u8 = 0xff;
@@ -52,6 +59,40 @@ pub(super) enum Counted {
     Dead,
 }
 
+/// When an item was added, and when the attempt began that has completed it. 0 means unknown.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Times {
+    pub(super) added: u64,
+    /// Only a done item stores it.
+    pub(super) started: u64,
+}
+
+impl Times {
+    /// The form in an item that is done `at`: how long before that each was, or nothing if it is unknown.
+    fn encode(self, at: u64) -> String {
+        if self == Self::default() {
+            return String::new();
+        }
+        let mut text = String::from(HISTORY_START);
+        for time in [self.added, self.started] {
+            if time > 0 {
+                write!(text, "{}", at.wrapping_sub(time).cast_signed()).ok();
+            }
+            text.push(',');
+        }
+        text
+    }
+
+    fn decode(text: &str, at: u64) -> Self {
+        let mut fields = text.strip_prefix(HISTORY_START).unwrap_or_default().split(',');
+        let mut next = || {
+            let before = fields.next().and_then(|field| field.parse::<i64>().ok());
+            before.map_or(0, |before| at.wrapping_sub(before.cast_unsigned()))
+        };
+        Self { added: next(), started: next() }
+    }
+}
+
 /// The value of an item. A record that is made only to be written borrows its payload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Record<P = Bytes> {
@@ -70,6 +111,7 @@ pub(super) struct Record<P = Bytes> {
     pub(super) reason: String,
     /// A done item is stored without it.
     pub(super) history: History,
+    pub(super) times: Times,
     /// The payload, or the result once the item is done.
     pub(super) payload: P,
 }
@@ -95,11 +137,19 @@ impl Record {
 
     pub(super) fn ready(priority: i8, due: u64, payload: Bytes) -> Self {
         let stage = Stage::Open { due };
-        let reason = String::new();
-        let history = History::default();
-        let list = None;
-        let queue = None;
-        Self { stage, list, queue, priority, claims: 0, failures: 0, abandons: 0, reason, history, payload }
+        Self {
+            stage,
+            list: None,
+            queue: None,
+            priority,
+            claims: 0,
+            failures: 0,
+            abandons: 0,
+            reason: String::new(),
+            history: History::default(),
+            times: Times::default(),
+            payload,
+        }
     }
 
     pub(super) fn decode(value: &Bytes) -> Option<Self> {
@@ -126,8 +176,10 @@ impl Record {
 
 impl<'a> Record<&'a [u8]> {
     fn parse(value: &'a [u8], name: impl Fn(&str) -> Option<Name>) -> Option<Self> {
-        let mut reader = Reader::new(value.strip_prefix(&[WITH_KEY]).unwrap_or(value));
-        let turn = if value.first() == Some(&WITH_KEY) { Some(Turn::read(&mut reader)?) } else { None };
+        let has_key = matches!(value.first(), Some(&(WITH_KEY | BESIDE_OTHERS)));
+        let mut reader = Reader::new(&value[usize::from(has_key)..]);
+        let turn = if has_key { Some(Turn::read(&mut reader)?) } else { None };
+        let others = if value.first() == Some(&BESIDE_OTHERS) { reader.small()? } else { 0 };
         if reader.number()? != u64::from(FORMAT) {
             return None;
         }
@@ -149,18 +201,36 @@ impl<'a> Record<&'a [u8]> {
         };
         let (reason, history) = match (&stage, reason.rsplit_once(HISTORY_MARK)) {
             (Stage::Dead { .. }, _) => (reason, text),
-            (_, Some((reason, history))) if history.is_empty() || history.starts_with("[{") => {
+            (_, Some((reason, history))) if history.is_empty() || history.starts_with(HISTORY_START) => {
                 (reason, history)
             }
             _ => (reason, ""),
         };
         let reason = reason.into();
-        let history = History(history.into());
+        let (history, times) = match stage {
+            Stage::Done { at, .. } => (History::default(), Times::decode(history, at)),
+            _ => (History(history.into()), Times { added: two, started: 0 }),
+        };
         let payload = reader.rest();
-        let place = if tag == 0 && list.is_none() { Place::Waiting } else { Place::First };
+        let is_waiting = tag == 0 && list.is_none();
+        let place = |position| {
+            if is_waiting { Place::Waiting(position) } else { Place::Admitted { position, others } }
+        };
         let turn = if tag == 1 { None } else { turn };
         let queue = turn.map(|it| InQueue { key: it.key, place: place(it.position) });
-        Some(Self { stage, list, queue, priority, claims, failures, abandons, reason, history, payload })
+        Some(Self {
+            stage,
+            list,
+            queue,
+            priority,
+            claims,
+            failures,
+            abandons,
+            reason,
+            history,
+            times,
+            payload,
+        })
     }
 
     /// Decodes an item without copying. An unreadable one becomes a dead letter, so that no worker
@@ -177,6 +247,7 @@ impl<'a> Record<&'a [u8]> {
             reason: "its record is not one that this release can read; redrive it to try, or remove it"
                 .into(),
             history: History::default(),
+            times: Times::default(),
             payload: entry.value(),
         })
     }
@@ -194,8 +265,9 @@ impl<'a> Record<&'a [u8]> {
     }
 
     fn with_payload(self, payload: Bytes) -> Record {
-        let Self { stage, list, queue, priority, claims, failures, abandons, reason, history, .. } = self;
-        Record { stage, list, queue, priority, claims, failures, abandons, reason, history, payload }
+        let Self { stage, list, queue, priority, claims, failures, abandons, reason, history, times, .. } =
+            self;
+        Record { stage, list, queue, priority, claims, failures, abandons, reason, history, times, payload }
     }
 }
 
@@ -203,15 +275,17 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
     /// Encodes the item. `list` is its new list, if it is open.
     pub(super) fn encode(&self, list: Option<&Name>) -> Bytes {
         let (tag, one, two) = match self.stage {
-            Stage::Open { due } => (0, due, 0),
+            Stage::Open { due } => (0, due, self.times.added),
             Stage::Done { at, token, .. } => (1, at, token),
-            Stage::Dead { at } => (2, at, 0),
+            Stage::Dead { at } => (2, at, self.times.added),
         };
         // Earlier releases ignore the field of the list in an item that has ended.
-        let (text, history): (Cow<'_, str>, &str) = match self.stage {
-            Stage::Open { .. } => (list.map_or("", Name::as_str).into(), &self.history.0),
-            Stage::Done { until, .. } => (until.map(|it| format!("{it:x}")).unwrap_or_default().into(), ""),
-            Stage::Dead { .. } => (self.history.0.as_str().into(), ""),
+        let (text, history): (Cow<'_, str>, Cow<'_, str>) = match self.stage {
+            Stage::Open { .. } => (list.map_or("", Name::as_str).into(), self.history.0.as_str().into()),
+            Stage::Done { at, until, .. } => {
+                (until.map(|it| format!("{it:x}")).unwrap_or_default().into(), self.times.encode(at).into())
+            }
+            Stage::Dead { .. } => (self.history.0.as_str().into(), "".into()),
         };
         // A mark in the reason itself must not pass for the start of a history.
         let needs_mark = !history.is_empty() || self.reason.contains(HISTORY_MARK);
@@ -234,9 +308,12 @@ impl<P: AsRef<[u8]> + Clone> Record<P> {
         let queue = if matches!(self.stage, Stage::Done { .. }) { None } else { self.queue.as_ref() };
         let mut writer = Writer::with_capacity(length + queue.map_or(0, |it| it.key.as_str().len() + 13));
         if let Some(queue) = queue {
-            writer.number(u64::from(WITH_KEY));
+            writer.number(u64::from(if queue.others() > 0 { BESIDE_OTHERS } else { WITH_KEY }));
             writer.bytes(queue.key.as_str().as_bytes());
             writer.number(queue.position());
+            if queue.others() > 0 {
+                writer.number(queue.others().into());
+            }
         }
         numbers.into_iter().for_each(|number| writer.number(number));
         texts.into_iter().for_each(|text| writer.bytes(text.as_bytes()));
@@ -320,6 +397,7 @@ impl<P: AsRef<[u8]>> Record<P> {
             abandons: self.abandons,
             reason: self.reason.clone(),
             history: self.history.clone(),
+            times: self.times,
             payload: self.payload.as_ref(),
         }
     }
@@ -374,6 +452,8 @@ pub(super) struct Worker {
     pub(super) dispatches_keys: bool,
     pub(super) keeping: Keeping,
     pub(super) condition: Condition,
+    /// How many earlier workers of its node have crashed lately.
+    pub(super) crashes: u32,
 }
 
 /// What a worker announces about the outcomes of its attempts.
@@ -382,7 +462,7 @@ pub(super) enum Condition {
     /// Nothing, as in a work-set where no worker has ever failed everything.
     #[default]
     Unstated = 0,
-    /// All of its latest attempts have failed.
+    /// All of its latest attempts have failed, or its node keeps crashing.
     Failing = 1,
     /// Most of its attempts succeed, and it takes what a failing worker leaves.
     Serving = 2,
@@ -411,6 +491,7 @@ impl Worker {
             items,
             is_busy.into(),
             self.condition as u32,
+            self.crashes,
         ];
         let written = optional.iter().rposition(|number| *number != 0).map_or(0, |last| last + 1);
         let mut writer = Writer::default();
@@ -435,7 +516,8 @@ impl Worker {
             2 => Condition::Serving,
             _ => Condition::Unstated,
         };
-        is_known.then_some(Self { claims, due, is_dispatcher, dispatches_keys, keeping, condition })
+        let crashes = optional();
+        is_known.then_some(Self { claims, due, is_dispatcher, dispatches_keys, keeping, condition, crashes })
     }
 }
 

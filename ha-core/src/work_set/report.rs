@@ -5,8 +5,10 @@ use std::ops::Bound;
 
 use serde::Serialize;
 
+use super::item::known;
+use super::key_report::{LimitedKey, limited_keys};
 use super::layout::Layout;
-use super::lists::{Bundle, worker_of};
+use super::lists::Bundle;
 use super::moving::is_copied;
 use super::queues::Parked;
 use super::record::{self, Keeping, Record, Stage};
@@ -36,6 +38,10 @@ pub struct WorkSetInfo {
     /// The keys whose items wait for the handler of a cancelled or removed item: the first hundred.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub interrupted_keys: Vec<InterruptedKey>,
+    /// The keys with [limits](super::WorkSet::set_key_limit) of their own, and those with items under a default
+    /// above one: the first hundred.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub limited_keys: Vec<LimitedKey>,
 }
 
 /// A key whose items do not run until the handler of a cancelled or removed item has ended.
@@ -114,8 +120,8 @@ pub struct ItemInfo {
     /// The key of the item. A done item has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
-    /// The worker that holds the item. `None` for a claimed item means that its worker has died,
-    /// and that another one is about to take the item back.
+    /// The worker that holds the item. `None` for a claimed item means that its worker has vanished.
+    /// Another one takes the item back, after the outage tolerance if there is one.
     pub worker: Option<Worker>,
     /// Whether the item is claimed because its worker [keeps](super::WorkSet::keep) it between polls.
     /// Its attempts, reason and history are then those of its last write.
@@ -129,6 +135,10 @@ pub struct ItemInfo {
     pub priority: i8,
     /// When the item is due, if it was delayed.
     pub due: Option<Timestamp>,
+    /// When the item was [added](super::Seen::added).
+    pub added: Option<Timestamp>,
+    /// When the attempt [began](super::Seen::started) that has completed it.
+    pub started: Option<Timestamp>,
     /// When the item was completed or cancelled, or became a dead letter.
     pub ended: Option<Timestamp>,
     /// The reason of the last failure.
@@ -138,10 +148,10 @@ pub struct ItemInfo {
 }
 
 /// An id in a claim list. The claim stands while the item is still open in `list`.
-struct Claimed {
-    list: Name,
-    worker: Option<Worker>,
-    token: Token,
+pub(super) struct Claimed {
+    pub(super) list: Name,
+    pub(super) worker: Option<Worker>,
+    pub(super) token: Token,
 }
 
 /// The claims by id. An item that was given back and claimed again can stand in several claim
@@ -154,11 +164,20 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSe
     let workers: Vec<Worker> = workers(reading, &layout).await?.into_values().collect();
     let paused = reading.commands().await?.iter().any(|command| command.pauses(name.as_str()));
     let is_there = paused || stored.is_some() || !tallies.is_empty() || !workers.is_empty();
+    let limited_keys = Box::pin(limited_keys(reading, &layout, stored.as_ref())).await?;
     let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
     let blocked_keys = blocked_keys(reading, &layout, settings).await?;
     let counts = Stats::of(&tallies);
     let interrupted_keys = interrupted_keys(reading, &layout).await?;
-    Ok(is_there.then_some(WorkSetInfo { counts, paused, settings, workers, blocked_keys, interrupted_keys }))
+    Ok(is_there.then_some(WorkSetInfo {
+        counts,
+        paused,
+        settings,
+        workers,
+        blocked_keys,
+        interrupted_keys,
+        limited_keys,
+    }))
 }
 
 /// A key whose handler has ended or died is left out, because the next worker frees it.
@@ -207,7 +226,7 @@ async fn workers(reading: &Reading, layout: &Layout) -> Result<BTreeMap<Name, Wo
     Ok(workers)
 }
 
-async fn claims(reading: &Reading, layout: &Layout) -> Result<Claims, Error> {
+pub(super) async fn claims(reading: &Reading, layout: &Layout) -> Result<Claims, Error> {
     let bundles = reading.all(&layout.claims).await?;
     let mut claims = Claims::new();
     if bundles.is_empty() {
@@ -215,9 +234,10 @@ async fn claims(reading: &Reading, layout: &Layout) -> Result<Claims, Error> {
     }
     let workers = workers(reading, layout).await?;
     for entry in bundles {
-        let worker = worker_of(entry.key().name()).and_then(|worker| workers.get(&worker));
+        let bundle = Bundle::decode(entry.value()).unwrap_or_default();
+        let worker = bundle.holder(entry.key().name()).and_then(|worker| workers.get(&worker));
         let token = reading.token(entry.created().as_u64());
-        for (list, id) in Bundle::decode(entry.value()).unwrap_or_default().items() {
+        for (list, id) in bundle.items() {
             claims.entry(id.clone()).or_default().push(Claimed {
                 list: list.clone(),
                 worker: worker.cloned(),
@@ -299,7 +319,6 @@ fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
     let id = entry.key().name();
     let record = Record::view(entry);
     let claim = claims.get(id).into_iter().flatten().find(|claim| record.is_open_in(&claim.list));
-    let time = |millis| (millis > 0).then(|| Timestamp::from_millis(millis));
     let is_queued = record.is_queued();
     let open = ItemInfo {
         id: id.to_string(),
@@ -311,26 +330,28 @@ fn item(reading: &Reading, entry: &Entry, claims: &Claims) -> ItemInfo {
         attempts: record.claims.saturating_add(claim.is_some().into()),
         priority: record.priority,
         due: None,
+        added: known(record.times.added),
+        started: known(record.times.started),
         ended: None,
         history: record.history.attempts(),
         reason: Some(record.reason).filter(|reason| !reason.is_empty()),
     };
     match record.stage {
         Stage::Open { due } if claim.is_some() => {
-            ItemInfo { state: ItemState::Claimed, due: time(due), ..open }
+            ItemInfo { state: ItemState::Claimed, due: known(due), ..open }
         }
-        Stage::Open { due } if is_queued => ItemInfo { state: ItemState::Queued, due: time(due), ..open },
-        Stage::Open { due } if time(due) > Some(reading.began()) => {
-            ItemInfo { state: ItemState::Delayed, due: time(due), ..open }
+        Stage::Open { due } if is_queued => ItemInfo { state: ItemState::Queued, due: known(due), ..open },
+        Stage::Open { due } if known(due) > Some(reading.began()) => {
+            ItemInfo { state: ItemState::Delayed, due: known(due), ..open }
         }
-        Stage::Open { due } => ItemInfo { due: time(due), ..open },
+        Stage::Open { due } => ItemInfo { due: known(due), ..open },
         Stage::Done { at, token: Stage::CANCELLED, .. } => {
-            ItemInfo { state: ItemState::Cancelled, ended: time(at), ..open }
+            ItemInfo { state: ItemState::Cancelled, ended: known(at), ..open }
         }
         Stage::Done { at, token, .. } => {
             let token = if is_copied(entry) { Token::new(token) } else { reading.token(token) };
-            ItemInfo { state: ItemState::Done, token: Some(token), ended: time(at), ..open }
+            ItemInfo { state: ItemState::Done, token: Some(token), ended: known(at), ..open }
         }
-        Stage::Dead { at } => ItemInfo { state: ItemState::Dead, ended: time(at), ..open },
+        Stage::Dead { at } => ItemInfo { state: ItemState::Dead, ended: known(at), ..open },
     }
 }

@@ -377,7 +377,7 @@ async fn finish<R: Serialize>(
     };
     let successors = lock(&successors).take().unwrap_or_default();
     let (verdict, outcome) = match ended {
-        Some(Ok(result)) => (Verdict::Complete(result, successors), "completed"),
+        Some(Ok(result)) => (ticket.completion(result, successors), "completed"),
         Some(Err(failure))
             if matches!(failure.next(), Next::BackOff) && ticket.engine.shared().is_shutting_down() =>
         {

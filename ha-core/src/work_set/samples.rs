@@ -1,8 +1,13 @@
 //! Reads a few items and the settings, so that a problem of a work-set can name its cause.
 
+use std::time::Duration;
+
 use super::backlog::Backlog;
+use super::fields::Fields;
+use super::key_limits::KeyLimits;
+use super::key_report::{KeyWait, long_wait};
 use super::layout::Layout;
-use super::lists::List;
+use super::lists::{Bundle, List, tolerance_of};
 use super::record::{Condition, Letter, Record, Stage, Worker};
 use super::report::{BlockedKey, InterruptedKey, blocked_keys, by_id, interrupted_keys};
 use super::{Settings, idle, settings};
@@ -10,10 +15,14 @@ use crate::defects::{Bug, planted};
 use crate::error::Error;
 use crate::names::Name;
 use crate::report::Reading;
-use crate::spi::Page;
+use crate::spi::{Entry, Page};
 
+/// A longer wait is a problem: for a lock, or of an item for a worker or for its key.
+pub(crate) const LONG_WAIT: Duration = Duration::from_secs(5 * 60);
 /// How many of the delayed items that come next are read.
 const DELAYED: usize = 4;
+/// A failing worker whose node has crashed so often is reported as crashing.
+const CRASHES: u32 = 3;
 /// How many lists are read to estimate their number.
 const LISTS: usize = 32;
 
@@ -25,12 +34,20 @@ pub(crate) struct Samples {
     pub(crate) delayed: Option<(Sample, u32)>,
     pub(crate) blocked_keys: Vec<BlockedKey>,
     pub(crate) interrupted_keys: Vec<InterruptedKey>,
+    pub(crate) key_wait: Option<KeyWait>,
+    pub(crate) paused_keys: Vec<String>,
+    /// The outage tolerance, if workers have to wait for it after a rollback.
+    pub(crate) wait_after_rollback: Option<Duration>,
+    /// The longest tolerance among the claims of vanished workers.
+    pub(crate) wait_for_vanished: Option<Duration>,
     pub(crate) crowds: Vec<Crowd>,
     pub(crate) has_unreadable_settings: bool,
     /// The nodes of the workers that should claim an item, and do not.
     pub(crate) idle_workers: Vec<String>,
     /// The nodes of the workers that fail everything beside one that does not.
     pub(crate) failing_workers: Vec<String>,
+    /// The nodes that keep crashing beside one that does not.
+    pub(crate) crashing_workers: Vec<String>,
     /// Whether there are several workers, and each fails everything.
     pub(crate) all_workers_fail: bool,
 }
@@ -50,12 +67,25 @@ pub(crate) struct Crowd {
 }
 
 /// It takes one request, one more for several workers, up to two for dead letters, and up to five for
-/// delayed items. Items that have waited long cause a [search for idle workers](idle).
+/// delayed items. Items that have waited long cause a [search for idle workers](idle). Items that wait for their keys
+/// cause about a hundred more, at most.
 pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> Result<Samples, Error> {
     let (stored, layout) = settings::read(reading, name).await?;
-    let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
+    let settings = stored.as_ref().map_or(Some(Settings::default()), |entry| Settings::decode(entry).ok());
     let mut samples = Samples { has_unreadable_settings: settings.is_none(), ..Samples::default() };
-    if settings.is_some_and(|settings| idle::should_claim(backlog, settings, reading.began())) {
+    if let Some(tolerance) = settings.and_then(|settings| settings.outage_tolerance) {
+        let fields = stored.as_ref().and_then(|entry| Fields::decode(entry).ok()).unwrap_or_default();
+        let has_rolled_back = fields.generation() < reading.shared().lineage().generation();
+        samples.wait_after_rollback = (has_rolled_back && backlog.ready > 0).then_some(tolerance);
+        if backlog.claimed > 0 {
+            samples.wait_for_vanished = Box::pin(wait_for_vanished(reading, &layout)).await?;
+        }
+    }
+    let limits = KeyLimits::in_settings(stored.as_ref());
+    samples.paused_keys =
+        limits.keys().filter(|key| limits.of_key(key) == 0).map(|key| key.to_string()).collect();
+    let should_claim = |settings| idle::should_claim(backlog, settings, reading.began());
+    if samples.wait_after_rollback.is_none() && settings.is_some_and(should_claim) {
         samples.idle_workers = Box::pin(idle::workers(reading, &layout)).await?;
     }
     if backlog.workers > 1 && !planted(Bug::FailingWorkIsWell) {
@@ -63,6 +93,9 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
     }
     if backlog.queued + backlog.uncounted > 0 {
         samples.interrupted_keys = interrupted_keys(reading, &layout).await?;
+        if backlog.claimed > 0 && !backlog.paused {
+            samples.key_wait = Box::pin(long_wait(reading, &layout, stored.as_ref(), LONG_WAIT)).await?;
+        }
     }
     samples.crowds = Box::pin(crowds(reading, &layout, backlog)).await?;
     if backlog.dead > 0 {
@@ -100,13 +133,29 @@ async fn read_conditions(
     };
     samples.all_workers_fail = with(Condition::Failing).count() as u64 >= backlog.workers;
     if with(Condition::Serving).next().is_some() {
-        for session in with(Condition::Failing).filter_map(|entry| entry.owner()) {
+        for entry in with(Condition::Failing) {
+            let Some(session) = entry.owner() else { continue };
             let process = reading.process_of(session.as_str()).await?;
             let node = process.map_or_else(|| session.to_string(), |process| process.node.clone());
-            samples.failing_workers.push(node);
+            if Worker::decode(entry.value()).is_some_and(|worker| worker.crashes >= CRASHES) {
+                samples.crashing_workers.push(node);
+            } else {
+                samples.failing_workers.push(node);
+            }
         }
     }
     Ok(())
+}
+
+async fn wait_for_vanished(reading: &Reading, layout: &Layout) -> Result<Option<Duration>, Error> {
+    let lists = reading.all(&layout.claims).await?;
+    let workers = reading.all(&layout.workers).await?;
+    let is_there = |name: Name| workers.iter().any(|worker| *worker.key().name() == name);
+    let is_awaited = |list: &&Entry| {
+        let bundle = Bundle::decode(list.value()).unwrap_or_default();
+        !bundle.has_left && !bundle.holder(list.key().name()).is_some_and(is_there)
+    };
+    Ok(lists.iter().filter(is_awaited).filter_map(|list| tolerance_of(list.key().name())).max())
 }
 
 /// Estimates the number of lists from the first ones. It reads none while the items are few.

@@ -1,24 +1,31 @@
 //! The settings that are stored with a work-set, and so hold for all of its workers.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use super::WorkSet;
+use super::fields::Fields;
+use super::key_limits::KeyLimits;
 use super::layout::Layout;
+use super::record::Worker;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::rate::Rate;
 use crate::report::Reading;
 use crate::session::Client;
 use crate::spi::{Entry, Page, Txn};
+use crate::visible::first_few;
 
 const ENABLE: &str = "enable the keys of";
+const TOLERATE: &str = "set the outage tolerance of";
+/// The first protocol that knows tolerances and the limits of keys.
+const EXTENDED_PROTOCOL: u32 = 2;
+const TOLERANCE_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// The settings of a work-set that apply to all nodes. Each is off by default.
-///
-/// They are stored as this JSON object, in which a missing field is off.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -33,6 +40,17 @@ pub struct Settings {
     /// Items may have [keys](WorkSet::enable_keys), and this is what a dead letter does to its key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keys: Option<OnDeadLetter>,
+    /// So many items of a key run at once, unless it has [its own limit](WorkSet::set_key_limit). `None`
+    /// means one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub default_key_limit: Option<u32>,
+    /// Handlers [outlast](WorkSet::set_outage_tolerance) the session of their worker by this time.
+    #[serde(
+        rename = "outage_tolerance_ms",
+        with = "optional_millis",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub outage_tolerance: Option<Duration>,
 }
 
 /// What happens to the later items of a key when one of its items becomes a dead letter.
@@ -45,43 +63,6 @@ pub enum OnDeadLetter {
     Block,
     /// They run. A dead letter that is redriven goes to the end of its key's queue.
     Skip,
-}
-
-/// The stored fields of the settings, including those that only a later release knows.
-///
-/// With keys, `max_running` holds a sentence and its value has another name. Workers of earlier
-/// releases cannot read such settings, so they claim nothing and log an error.
-#[derive(Clone, Default)]
-struct Fields(Map<String, Value>);
-
-impl Fields {
-    const KEYS: &str = "keys";
-    const MAX_RUNNING: &str = "max_running";
-    const MAX_RUNNING_WITH_KEYS: &str = "max_running_with_keys";
-    const REFUSAL: &str = "this work-set has keys, which this release does not know; upgrade it";
-
-    fn decode(entry: &Entry) -> Result<Self, serde_json::Error> {
-        let mut fields = Self(serde_json::from_slice(entry.value())?);
-        let most = fields.0.remove(Self::MAX_RUNNING_WITH_KEYS);
-        // Without the sentence, an earlier release has set or lifted the limit.
-        if fields.has_keys() && fields.0.get(Self::MAX_RUNNING).is_some_and(Value::is_string) {
-            fields.0.remove(Self::MAX_RUNNING);
-            fields.0.extend(most.map(|most| (Self::MAX_RUNNING.into(), most)));
-        }
-        Ok(fields)
-    }
-
-    fn encode(mut self) -> String {
-        if self.has_keys() {
-            let most = self.0.insert(Self::MAX_RUNNING.into(), Self::REFUSAL.into());
-            self.0.extend(most.map(|most| (Self::MAX_RUNNING_WITH_KEYS.into(), most)));
-        }
-        Value::Object(self.0).to_string()
-    }
-
-    fn has_keys(&self) -> bool {
-        self.0.contains_key(Self::KEYS)
-    }
 }
 
 /// Whether a work-set with this entry of settings has keys.
@@ -104,17 +85,20 @@ pub(super) fn has_no_keys(operation: &'static str, name: &Name) -> Error {
     )
 }
 
+pub(super) fn unreadable(settings: &Entry, source: serde_json::Error) -> Error {
+    Error::new(ErrorKind::Corrupt, "read settings")
+        .on(settings.key())
+        .because("they are not the settings of a work-set, so no worker claims; set or clear each one again")
+        .with_source(source)
+}
+
 impl Settings {
     pub(super) fn decode(entry: &Entry) -> Result<Self, Error> {
-        let fields = Fields::decode(entry);
-        fields.and_then(|fields| serde_json::from_value(Value::Object(fields.0))).map_err(|error| {
-            Error::new(ErrorKind::Corrupt, "read settings")
-                .on(entry.key())
-                .because(
-                    "they are not the settings of a work-set, so no worker claims; set or clear each one again",
-                )
-                .with_source(error)
-        })
+        let decode = |fields: Fields| {
+            KeyLimits::of(&fields)?;
+            serde_json::from_value(Value::Object(fields.0))
+        };
+        Fields::decode(entry).and_then(decode).map_err(|error| unreadable(entry, error))
     }
 
     /// Whether a limit applies to claims.
@@ -153,7 +137,8 @@ impl<T> WorkSet<T> {
     ///
     /// # Guarantees
     /// * At most one item of a key has a valid claim. If an item was added before the addition of
-    ///   another one began, it ends before the other is claimed.
+    ///   another one began, it ends before the other is claimed. A [limit](Self::set_key_limit) lets several
+    ///   items run.
     /// * A retry, a delay or a dead worker holds up the later items of that key, and no others.
     /// * After a running item is cancelled or removed, the next one waits until its handler or its
     ///   [`Claim`](super::Claim) is dropped, its deadline passes, or its worker's session ends.
@@ -245,7 +230,7 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// The setting may or may not be changed.
     pub async fn set_rate_limit(&self, rate: Option<Rate>) -> Result<(), Error> {
-        self.set("limit work-set", "rate_limit", rate.map(|rate| rate.to_string().into())).await
+        self.set("limit work-set", Fields::RATE_LIMIT, rate.map(|rate| rate.to_string().into())).await
     }
 
     /// Deletes each dead letter `time` after it became one, including existing dead letters. With
@@ -260,7 +245,66 @@ impl<T> WorkSet<T> {
     /// The setting may or may not be changed.
     pub async fn set_dead_retention(&self, time: Option<Duration>) -> Result<(), Error> {
         let millis = time.map(|time| optional_millis::of(time).into());
-        self.set("set the retention of dead letters", "dead_retention_ms", millis).await
+        self.set("set the retention of dead letters", Fields::DEAD_RETENTION, millis).await
+    }
+
+    /// Lets handlers outlast an outage of the store: a claim stays valid for `time` after the session of its
+    /// worker has ended, and continues in the next session. With `None` or zero, it ends with its session.
+    ///
+    /// The price is a slower failover. Other workers cannot tell an outage from a lost host, so they leave the
+    /// items of a vanished worker alone for `time`. They do not wait for a worker that has shut down, or whose
+    /// [crash is proven](crate::CoordinatorBuilder::crash_detection). After a rollback of the store, they claim
+    /// nothing from this work-set for `time`. [`docs/operating/outages.md`](crate::manual) compares the choices.
+    ///
+    /// ```
+    /// # use ha_core as ha;
+    /// # use std::sync::Arc;
+    /// # use std::time::Duration;
+    /// # use ha::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
+    /// let deployments = node.work_set::<String>("deployments")?;
+    /// deployments.set_outage_tolerance(Some(Duration::from_secs(300))).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Guarantees
+    /// * The setting applies to the claims after this call. Each keeps its token and its fence.
+    /// * A claim is lost, and its handler dropped, before another attempt at its item begins.
+    /// * The item counts towards all limits until its claim ends.
+    ///
+    /// # Not promised
+    /// * A cancellation, a pause and a drain reach a worker only once it has a session again.
+    /// * The later polls of a [kept](Self::keep) item end with their session.
+    /// * The wait after a rollback follows the setting that the store has kept, and on etcd, ZooKeeper and
+    ///   Kubernetes only the processes that have outlived the rollback know of it.
+    ///
+    /// # Errors
+    /// `InvalidInput` above a week. `InUse` while a process of a release without this setting works on the
+    /// work-set; those that come later claim nothing. Otherwise as [`Store::commit`](crate::store::Store::commit).
+    ///
+    /// # Cancel safety
+    /// The setting may or may not be changed.
+    pub async fn set_outage_tolerance(&self, time: Option<Duration>) -> Result<(), Error> {
+        if time.is_some_and(|time| time > TOLERANCE_MAX) {
+            let reason = "the items of a lost host would wait that long; use at most a week";
+            return Err(self.error(ErrorKind::InvalidInput, TOLERATE, reason));
+        }
+        let millis = time.map(optional_millis::of).filter(|millis| *millis > 0);
+        let set = |fields: &mut Fields| {
+            // No claim has had a tolerance so far, so an earlier rollback has lost none.
+            let generation = if fields.0.contains_key(Fields::TOLERANCE) {
+                fields.generation()
+            } else {
+                self.engine.shared().lineage().generation()
+            };
+            fields.set(Fields::TOLERANCE, millis.map(Value::from));
+            fields.set(Fields::GENERATION, millis.map(|_| generation.into()));
+            Ok(Txn::new())
+        };
+        self.change_settings(TOLERATE, set).await
     }
 
     /// Reads the settings.
@@ -275,32 +319,70 @@ impl<T> WorkSet<T> {
         entry.as_ref().map_or(Ok(Settings::default()), Settings::decode)
     }
 
-    /// Changes one field. The others stay, also those that only a later release knows.
     async fn set(&self, operation: &'static str, field: &str, value: Option<Value>) -> Result<(), Error> {
+        let set = |fields: &mut Fields| {
+            fields.set(field, value.clone());
+            Ok(Txn::new())
+        };
+        self.change_settings(operation, set).await
+    }
+
+    /// Lets `change` edit the stored fields. Those that only a later release knows stay. The write is a part
+    /// of the transaction that `change` returns.
+    pub(super) async fn change_settings(
+        &self,
+        operation: &'static str,
+        change: impl Fn(&mut Fields) -> Result<Txn, Error>,
+    ) -> Result<(), Error> {
         self.refuse_observer(operation)?;
         let shared = self.engine.shared();
         let key = self.layout().settings;
         loop {
             let entry = Reading::begin(shared).one(&key).await?;
             let mut fields = entry.as_ref().and_then(|entry| Fields::decode(entry).ok()).unwrap_or_default();
-            match value.clone() {
-                Some(value) => fields.0.insert(field.into(), value),
-                None => fields.0.remove(field),
-            };
+            let was_extended = fields.is_extended();
+            let txn = change(&mut fields)?;
+            let becomes_extended = fields.is_extended() && !was_extended;
+            if becomes_extended {
+                self.refuse_earlier_releases(operation, fields.has_keys()).await?;
+            }
             // Each start of a service may set the same again. A write would disturb the workers.
             let txn = match entry {
                 Some(entry) if *entry.value() == fields.clone().encode() => return Ok(()),
                 None if fields.0.is_empty() => return Ok(()),
-                None => Txn::new().create(key.clone(), fields.encode()),
+                None => txn.create(key.clone(), fields.encode()),
                 Some(entry) if fields.0.is_empty() => {
-                    Txn::new().unchanged(entry.stamp().clone()).delete(entry.stamp().clone())
+                    txn.unchanged(entry.stamp().clone()).delete(entry.stamp().clone())
                 }
-                Some(entry) => Txn::new().update(entry.stamp().clone(), fields.encode()),
+                Some(entry) => txn.update(entry.stamp().clone(), fields.encode()),
             };
             if Client::of(shared).commit(txn.lasting()).await?.is_committed() {
                 return Ok(());
             }
         }
+    }
+
+    /// Fails if a process that does not know the [extended settings](super::fields) uses the work-set. Without
+    /// keys, one that only adds items does no harm.
+    async fn refuse_earlier_releases(&self, operation: &'static str, has_keys: bool) -> Result<(), Error> {
+        let reading = Reading::begin(self.engine.shared());
+        let mut nodes = BTreeSet::new();
+        for entry in reading.all(&self.layout().workers).await? {
+            let claims = Worker::decode(entry.value()).is_some_and(|worker| worker.claims);
+            if (claims || has_keys)
+                && let Some(session) = entry.owner()
+                && let Some(process) = reading.process_of(session.as_str()).await?
+                && process.protocol < EXTENDED_PROTOCOL
+            {
+                nodes.insert(process.node.clone());
+            }
+        }
+        if nodes.is_empty() {
+            return Ok(());
+        }
+        let nodes = first_few(&Vec::from_iter(nodes));
+        let reason = format!("an earlier release uses it on {nodes}; upgrade or stop those processes first");
+        Err(self.error(ErrorKind::InUse, operation, &reason))
     }
 }
 

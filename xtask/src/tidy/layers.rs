@@ -12,7 +12,7 @@ const CORE: &str = "ha-core/src/";
 /// its own layer. So there are no cycles.
 const LAYERS: &[(&str, &str)] = &[
     ("ground", "sync contain log defects visible time lineage error setting token names note json codec"),
-    ("ground", "failure gate runtime url tls"),
+    ("ground", "failure gate runtime streak url tls"),
     ("contract", "spi fence view stored"),
     ("backend", "backend memory cas"),
     ("session", "metrics session"),

@@ -1,9 +1,9 @@
 use std::time::Duration;
 
 use super::{
-    Bundle, Cancellations, List, Part, Retention, Terms, behind, behind_time, claims_name, done_name,
-    due_name, has_suspects, is_prefetched, max_abandons_of, priority_of, ready_name, ready_since,
-    retention_of, suspects_name, time_of, worker_of,
+    Bundle, Cancellations, List, Origin, Part, Retention, Terms, behind, behind_time, claims_name, done_name,
+    due_name, has_suspects, is_prefetched, max_abandons_of, origin_of, priority_of, ready_name, ready_since,
+    retention_of, suspects_name, time_of, tolerance_of, worker_of,
 };
 use crate::names::Name;
 
@@ -30,7 +30,7 @@ fn lists_and_their_names_are_laid_out_as_the_contract_says() {
     let list = List { bytes: 200, ids: vec![name("a"), name("bc")] };
     assert_eq!(&list.encode()[..], b"\x01\xc8\x01\x02\x01a\x02bc");
     let parts = vec![Part { list: name("l"), ids: list.ids }, Part { list: name("m"), ids: vec![name("d")] }];
-    assert_eq!(&Bundle { parts }.encode()[..], b"\x01\x01l\x02\x01a\x02bc\x01m\x01\x01d");
+    assert_eq!(&Bundle::of(parts).encode()[..], b"\x01\x01l\x02\x01a\x02bc\x01m\x01\x01d");
     assert_eq!(ready_name(5, 31, &name("w"), 7).as_str(), "122-00000000001f-w.00000007");
     assert_eq!(due_name(31, -128, &name("w"), 7).as_str(), "00000000001f-255-w.00000007");
 }
@@ -84,7 +84,10 @@ fn what_belongs_to_a_worker_is_adjacent() {
 fn names_carry_options_behind_all_that_earlier_releases_read() {
     let worker = name("a.b-s");
     for prefetches in [false, true] {
-        let claims = claims_name(&worker, 7, Terms { max_abandons: 10, is_prefetched: prefetches });
+        let origin = Origin { node: u32::MAX, since: 1 << 41 };
+        let terms = Terms { max_abandons: 10, is_prefetched: prefetches, origin, tolerance: None };
+        let claims = claims_name(&worker, 7, terms);
+        assert_eq!((origin_of(&claims), tolerance_of(&claims)), (Some(origin), None));
         assert_eq!((worker_of(&claims), max_abandons_of(&claims)), (Some(worker.clone()), Some(10)));
         assert_eq!(is_prefetched(&claims), prefetches);
     }
@@ -98,6 +101,16 @@ fn names_carry_options_behind_all_that_earlier_releases_read() {
     assert_eq!((priority_of(&suspects, false), ready_since(&suspects)), (Some(5), Some(31)));
     let earlier = name("00000000001f-a.b-1.00000007");
     assert_eq!((max_abandons_of(&earlier), retention_of(&earlier)), (None, None));
+}
+
+#[test]
+fn earlier_releases_find_no_worker_in_the_name_of_a_list_with_a_tolerance() {
+    let worker = name("s-1");
+    let tolerance = Some(Duration::from_secs(90));
+    let claims = claims_name(&worker, 7, Terms { max_abandons: 10, tolerance, ..Terms::default() });
+    assert!(!claims.as_str().contains('.') && claims < behind(&worker));
+    assert_eq!((worker_of(&claims), tolerance_of(&claims)), (Some(worker), tolerance));
+    assert_eq!((max_abandons_of(&claims), origin_of(&claims)), (Some(10), None));
 }
 
 #[test]

@@ -75,6 +75,8 @@ pub(crate) enum Delivery {
     Deadline { claim: u64, at: Instant },
     /// A claim has ended against the will of its holder.
     Lost { claim: u64, reason: LossReason },
+    /// The store names the present session as the holder of these claims, which have outlasted another one.
+    Resumed { claims: Vec<(u64, Name)> },
     /// The driver has to read the store's clock for the rate limit.
     ReadClock,
 }

@@ -14,7 +14,8 @@
 //!    or open in a new list. A failed item waits in `later` for its back-off: see
 //!    [`Verdict::apply`].
 //! 4. [`rescue`](upkeep) opens the item in a new list if its worker dies before step 3. A worker that
-//!    only loses its session [catches up](finish) on step 3 in the next one.
+//!    only loses its session [catches up](finish) on step 3 in the next one. With an outage tolerance,
+//!    its handlers go on meanwhile, and the rescue waits.
 //! 5. [`retention`](upkeep::retention) deletes a done item in the end. Until then its id
 //!    cannot be added again.
 //!
@@ -23,7 +24,7 @@
 //! Only one worker gets the id out of a list, because a claim requires the list to be unchanged.
 //! A completion requires the claim list to exist, and the item to be as the claim read it. Every
 //! other end of a claim writes or deletes the item, so the completion of an earlier claim fails
-//! (P4). No wall clock takes part: a claim ends by its own process, or with its session.
+//! (P4). No wall clock takes part: a claim ends by its own process, or after its session.
 //!
 //! A list may name an item that has left it, but an unclaimed open item is never missing from its
 //! list. So a worker reads the items of a list, and skips those that name another list.
@@ -68,8 +69,8 @@ mod upkeep;
 use std::collections::VecDeque;
 
 use claim::{Claiming, claimer};
-use finish::Finishing;
-pub(super) use finish::settle::{Ending, UNSTORED_MAX, Verdict};
+pub(super) use finish::settle::{Completion, Ending, UNSTORED_MAX, Verdict};
+use finish::{Finishing, extend};
 use keyed::Keyed;
 pub(super) use messages::{Attempts, Delivery, NewClaim, Request, Want};
 use part::{Part, Purpose, Reply, Reset, session_lost, wrap};
@@ -78,6 +79,7 @@ pub(super) use produce::add::Existing;
 pub(super) use produce::edit::Edit;
 use schedule::{Schedule, Task, URGENT};
 use shared::Core;
+pub(super) use shared::Process;
 pub(super) use shared::successors::Successors;
 pub(super) use shared::txn::Limits;
 use shared::workers::{Joining, may_have_left};
@@ -175,11 +177,11 @@ impl Machine for State {
                     self.on_reply(purpose, Reply::Stale, context, out);
                 }
             }
-            Input::Watched { watch_id, event } => self.on_watched(watch_id, event, context.now, out),
-            Input::Rollback { .. } => self.on_rollback(out),
+            Input::Watched { watch_id, event } => self.on_watched(watch_id, event, context, out),
+            Input::Rollback { .. } => self.on_rollback(context.now, out),
             Input::SessionUp { .. } => {
                 self.parts.upkeep.on_session_up();
-                self.parts.finishing.settler.former.on_session_up(&self.core);
+                self.parts.finishing.settler.former.decide(&self.core);
             }
             Input::SessionDown => self.on_session_down(context, out),
             Input::Closing | Input::Tick | Input::Listed { .. } => {}
@@ -210,8 +212,8 @@ impl Machine for State {
 }
 
 impl State {
-    pub(super) fn new(name: Name, node: Name, capabilities: &Capabilities) -> Self {
-        let core = Core::new(name, node, capabilities);
+    pub(super) fn new(name: Name, process: Process, capabilities: &Capabilities) -> Self {
+        let core = Core::new(name, process, capabilities);
         let parts = Parts {
             producing: Producing::default(),
             claiming: Claiming::new(&core.layout, capabilities),
@@ -256,12 +258,14 @@ impl State {
                 finishing.settle(None, want.policy, endings, core, context, out);
                 claiming.claimer.push(want, core, now);
             }
-            Request::Extend { caller, claims, span } => finishing.extend(caller, claims, span, core, out),
+            Request::Extend { caller, claims, span } => {
+                finishing.extend(extend::Call::new(caller, claims, span, core), core, now, out)
+            }
             Request::Poll(want) => finishing.poll(want),
             Request::KeepMore(items) => core.keeps_most += u64::from(items),
             Request::KeepFewer(items) => core.keeps_most = core.keeps_most.saturating_sub(items.into()),
-            Request::Unused { claim } => core.held.on_unused(claim),
-            Request::StartDeadline { claim, span } => core.held.start_deadline(claim, now + span, out),
+            Request::Unused { claim } => finishing.on_unused(claim, core),
+            Request::StartDeadline { claim, span } => finishing.start_deadline(claim, now + span, core, out),
             Request::Flush { caller } => finishing.settler.flush(caller),
             Request::Sweep { caller } => {
                 keyed.sweep(core);
@@ -367,9 +371,10 @@ impl State {
         }
     }
 
-    fn on_watched(&mut self, watch_id: u8, event: WatchEvent, now: Instant, out: &mut Outputs) {
+    fn on_watched(&mut self, watch_id: u8, event: WatchEvent, context: &Context<'_>, out: &mut Outputs) {
         let Parts { claiming, finishing, upkeep, keyed, .. } = &mut self.parts;
         let core = &mut self.core;
+        let now = context.now;
         match watch_id {
             WORKERS_WATCH => {
                 if may_have_left(&event) {
@@ -380,8 +385,7 @@ impl State {
                 core.notice_deleted_entries(out);
             }
             CONTROL_WATCH => {
-                if core.control.apply(event) {
-                    core.on_settings_changed();
+                if core.on_control_changed(event, context) {
                     claiming.claimer.on_settings_changed(core, out);
                 }
                 finishing.on_control_changed(core);
@@ -392,8 +396,10 @@ impl State {
     }
 
     /// Drops everything that was read from the store, and has the claims checked.
-    fn on_rollback(&mut self, out: &mut Outputs) {
+    fn on_rollback(&mut self, now: Instant, out: &mut Outputs) {
+        self.core.lost_claims.on_rollback(&self.core.control, now);
         if self.core.session.is_down() {
+            self.parts.upkeep.on_rollback_without_session();
             self.parts.claiming.on_rollback_without_session(out);
             out.push(Output::Reconciled);
             return;
@@ -402,7 +408,7 @@ impl State {
         self.core.reset(Reset::Rollback, out);
     }
 
-    /// The grants have ended with the session. Callers that add, claim or edit wait for the next
+    /// The grants have ended with the session, unless they have a tolerance. Callers that add, claim or edit wait for the next
     /// session, unless their write was under way.
     fn on_session_down(&mut self, context: &Context<'_>, out: &mut Outputs) {
         while let Some(purpose) = self.core.pending.pop() {
@@ -440,7 +446,7 @@ impl State {
         let now = context.now;
         claiming.refuse_if_shutting_down(core, out);
         producing.refuse_if_closing(core, out);
-        core.session.expire_timers(now);
+        core.expire_timers(now);
         producing.tick(now);
         claiming.tick(core, now);
         finishing.tick(core, claiming, context, out);
@@ -450,7 +456,7 @@ impl State {
         if core.session.is_down() {
             return;
         }
-        if !claiming.claimer.is_empty() {
+        if !claiming.claimer.is_empty() || finishing.settler.former.outlasting.has_resumed() {
             core.workers.watch(out);
             core.control.watch(out);
         }
@@ -518,7 +524,8 @@ impl State {
         if !has_to_write {
             return None;
         }
-        let claims = !self.parts.claiming.claimer.is_empty();
+        let has_handlers = !self.parts.finishing.settler.former.outlasting.is_empty();
+        let claims = has_handlers || !self.parts.claiming.claimer.is_empty();
         self.core.join(claims, context)
     }
 }

@@ -15,10 +15,11 @@ pub(super) enum Task {
 }
 
 /// These go before all others, in this order.
-pub(super) const URGENT: [Task; 4] = [
+pub(super) const URGENT: [Task; 5] = [
     Task::Upkeep(upkeep::Task::Reconcile),
     Task::Join,
     Task::Upkeep(upkeep::Task::MakeRoom),
+    Task::Finish(finish::Task::Resume),
     Task::Finish(finish::Task::EndFormerFirst),
 ];
 
@@ -32,8 +33,12 @@ const LANES: [&[Task]; 11] = [
     &[Task::Upkeep(upkeep::Task::Rescue), Task::Keyed(keyed::Task::Adopt)],
     &[Task::Produce(produce::Task::Add)],
     &[Task::Produce(produce::Task::Edit)],
-    &[Task::Finish(finish::Task::Cancel)],
-    &[Task::Upkeep(upkeep::Task::TellOutlived), Task::Finish(finish::Task::EndFormer)],
+    &[Task::Finish(finish::Task::Cancel), Task::Finish(finish::Task::Leave)],
+    &[
+        Task::Upkeep(upkeep::Task::TellOutlived),
+        Task::Finish(finish::Task::EndFormer),
+        Task::Upkeep(upkeep::Task::RecordWait),
+    ],
     &[Task::Upkeep(upkeep::Task::DeleteDone), Task::Upkeep(upkeep::Task::DeleteDead)],
 ];
 

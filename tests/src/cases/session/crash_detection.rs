@@ -14,12 +14,15 @@ use ha_core::{Coordinator, CoordinatorBuilder, Event};
 
 use crate::cases::common::{COMMITS, CUT, ENDS_SESSIONS, RECONCILIATION, script_commits};
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, Counting, Counts, Machine, NodeThread, Running, name, session_of, stand};
+use crate::fixtures::{
+    Context, Counting, Counts, HOUR, Machine, NodeThread, Running, name, session_of, stand,
+};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
     "crash_detection";
     all_that_a_crashed_process_held_moves_at_once { guarantee: "G354", needs: [ENDS_SESSIONS] }
+    a_reported_crash_needs_no_wait_for_an_outage_tolerance { guarantee: "G421", needs: [ENDS_SESSIONS] }
     one_survivor_reports_all_that_die_together { guarantee: "G354", needs: [ENDS_SESSIONS] }
     the_second_reporter_stands_in_for_a_frozen_one { guarantee: "G354", needs: [ENDS_SESSIONS] }
     a_record_that_is_lost_or_late_does_not_keep_the_session { guarantee: "G354", needs: [ENDS_SESSIONS, COMMITS] }
@@ -130,6 +133,18 @@ async fn all_that_a_crashed_process_held_moves_at_once(cx: Context) {
         while !matches!(events.next().await, Some(Event::CrashReported { node, .. }) if node == "dying") {}
     };
     cx.within("the watcher has an event", SOON, reported).await;
+}
+
+async fn a_reported_crash_needs_no_wait_for_an_outage_tolerance(cx: Context) {
+    let [dying, _watcher] = Peer::host(&cx, &Machine::started(), ["dying", "watcher"]).await;
+    let mails = dying.node.work_set::<u32>("mails").unwrap();
+    mails.set_outage_tolerance(Some(HOUR)).await.unwrap();
+    assert!(mails.add("m", &1).await.unwrap().is_new());
+    let _claim = mails.next(1).await.unwrap();
+    dying.crash();
+    let remote = cx.node("remote").await;
+    let claims = cx.within("the item moves", SOON, remote.work_set::<u32>("mails").unwrap().next(1)).await;
+    assert_eq!(claims.unwrap()[0].abandonments(), 1);
 }
 
 async fn one_survivor_reports_all_that_die_together(cx: Context) {

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use ha_core::spi::Txn;
 use ha_core::work_set::{Added, Cancelled, Item, Postponed, Replaced, Settled, Status};
-use ha_core::{Coordinator, ErrorKind, Grant, LossReason};
+use ha_core::{Coordinator, ErrorKind, Grant, LossReason, Timestamp};
 
 use super::handlers::Handlers;
 use super::{add, counts, drained, ended, ids, part, result_of, seen, take, work};
 use crate::cases::common::{COMMITS, CUT, YIELDS, counted_node, script_commits, slow_and_quick};
 use crate::faults::{CommitFault, Fault};
-use crate::fixtures::{Context, HOUR, abandon_after, name, polls_of};
+use crate::fixtures::{Context, HOUR, WallClock, abandon_after, name, polls_of};
 use crate::verbs::refused;
 
 crate::case::cases! {
@@ -29,6 +29,7 @@ crate::case::cases! {
     a_removal_drops_the_handler_and_other_claims_go_on { guarantee: "G302" }
     waiting_for_an_item_returns_its_end_and_sends_no_requests { guarantee: "G258" }
     waiting_for_an_item_outlasts_an_outage_and_ends_with_a_shutdown { guarantee: "G258", needs: [CUT] }
+    an_item_tells_when_it_was_added_started_and_ended { guarantee: "G428" }
 }
 
 async fn replace_adds_replaces_or_begins_again_and_leaves_a_running_item(cx: Context) {
@@ -335,4 +336,31 @@ async fn waiting_for_an_item_outlasts_an_outage_and_ends_with_a_shutdown(cx: Con
         tokio::join!(waiter.shutdown(cx.ttl() * 20), cx.within("the wait ends", 20, second));
     shutdown.unwrap();
     refused(end, ErrorKind::Closed);
+}
+
+async fn an_item_tells_when_it_was_added_started_and_ended(cx: Context) {
+    let clock = WallClock::new(&cx).await;
+    let node = clock.node(&cx, "node").await;
+    let work = work(&node);
+    let tick = || {
+        clock.advance(Duration::from_secs(10));
+        Some(Timestamp::from_millis(clock.millis()))
+    };
+    let times = async |id: &str| {
+        let item = seen(&work, id).await;
+        [item.added(), item.started(), item.ended()]
+    };
+    let added = tick();
+    add(&work, 2).await;
+    assert_eq!(times("i-00000").await, [added, None, None]);
+    tick();
+    assert!(take(&work).await.release().await.unwrap().is_applied());
+    let started = tick();
+    let mut claims = work.claim(2).await.unwrap();
+    let ids = ids(&claims);
+    let ended = tick();
+    assert!(claims[0].complete(&7).await.unwrap().is_applied());
+    assert!(claims.remove(1).bury("never").await.unwrap().is_applied());
+    assert_eq!(times(&ids[0]).await, [added, started, ended]);
+    assert_eq!(times(&ids[1]).await, [added, None, ended]);
 }

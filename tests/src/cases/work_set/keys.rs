@@ -53,17 +53,17 @@ crate::case::cases! {
 }
 
 /// The handle of the work-set on `node`, with keys.
-async fn keyed(node: &Coordinator) -> WorkSet<u32> {
+pub(super) async fn keyed(node: &Coordinator) -> WorkSet<u32> {
     work(node).enable_keys(OnDeadLetter::Block).await.unwrap();
     work(node)
 }
 
 /// An item whose key is the first letter of its id.
-fn item(id: &str) -> Item<u32> {
+pub(super) fn item(id: &str) -> Item<u32> {
     Item::new(id, 0).key(&id[..1])
 }
 
-async fn add<const N: usize>(work: &WorkSet<u32>, ids: [&str; N]) {
+pub(super) async fn add<const N: usize>(work: &WorkSet<u32>, ids: [&str; N]) {
     assert!(work.add_all(ids.map(item)).await.unwrap().iter().all(Added::is_new));
 }
 
@@ -83,13 +83,13 @@ async fn complete<const N: usize>(cx: &Context, work: &WorkSet<u32>, ids: [&str;
     }
 }
 
-async fn assert_nothing_is_ready(work: &WorkSet<u32>) {
+pub(super) async fn assert_nothing_is_ready(work: &WorkSet<u32>) {
     assert_eq!(ids(&outlasting_stalls(|| work.claim(10)).await), [""; 0]);
 }
 
-async fn queues_end(cx: &Context) {
+pub(super) async fn queues_end(cx: &Context) {
     let store = cx.observer().await;
-    for part in ["tail", "page", "turn", "blocked", "interrupted"] {
+    for part in ["tail", "page", "turn", "window", "blocked", "interrupted"] {
         let collection = Collection::parse(&["work", NAME, "keyed", part]).unwrap();
         cx.until(&format!("no {part} is left"), 20, async || store.all(&collection).await.is_empty()).await;
     }

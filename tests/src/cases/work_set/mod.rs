@@ -12,6 +12,7 @@
 //! | [`waiting`] | `work_set_waiting::` | idle workers and streams |
 //! | [`faults`] | `work_set_in_trouble::` | dead workers, lost replies and dropped calls |
 //! | [`outages`] | `work_set_outages::` | workers that outlive their sessions |
+//! | [`tolerance`] | `work_set_tolerance::` | claims that outlast their sessions |
 //! | [`input`] | `work_set_input::` | bad input and unreadable entries |
 //! | [`rollback`] | `work_set_forgetting::` | a store that has lost commits |
 //! | [`takes`] | `work_set_takes::` | which items a claim takes, and its cost |
@@ -21,11 +22,12 @@
 //! | [`runner`] | `work_set_runner::` | how handlers begin and end |
 //! | [`batching`] | `work_set_batching::` | the requests of a busy runner, and prefetching |
 //! | [`keeping`] | `work_set_keeping::` | items that a worker keeps between polls |
-//! | [`sick`] | `work_set_sick::` | a worker on which every attempt fails |
+//! | [`sick`] | `work_set_sick::` | a worker on which every attempt fails or crashes |
 //! | [`scale`] | `work_set_scale::` | many items with due times of their own |
 //! | [`changes`] | `work_set_changes::` | replacing, postponing, cancelling and awaiting an item |
 //! | [`successors`] | `work_set_successors::` | completions that add the next items |
 //! | [`keys`] | `work_set_keys::` | items that run in the order of their key |
+//! | [`key_limits`] | `work_set_key_limits::` | keys that run several items at once, or none |
 //! | [`headers`] | `work_set_headers::` | the headers of an item |
 //! | [`limits`] | `work_set_limits::` | limits on running items and on their rate |
 //! | [`ending`] | `work_set_ending::` | the retention of dead letters, and deleting a work-set |
@@ -41,6 +43,7 @@ mod handlers;
 pub(super) mod headers;
 pub(super) mod input;
 pub(super) mod keeping;
+pub(super) mod key_limits;
 pub(super) mod keys;
 pub(super) mod limits;
 pub(super) mod model;
@@ -55,12 +58,15 @@ pub(super) mod sick;
 pub(super) mod slots;
 pub(super) mod successors;
 pub(super) mod takes;
+pub(super) mod tolerance;
 pub(super) mod waiting;
 
+use ha_core::inspect::Cause;
 use ha_core::spi::{Collection, Entry};
 use ha_core::work_set::{Added, Claim, Item, Seen, Status, WorkSet};
 use ha_core::{Coordinator, Error};
 
+use crate::InTime;
 use crate::fixtures::{Context, outlasting_stalls};
 use crate::verbs::Verbs;
 
@@ -114,6 +120,12 @@ async fn counts(work: &WorkSet<u32>) -> [u64; 4] {
 async fn drained(cx: &Context, work: &WorkSet<u32>) -> [u64; 4] {
     cx.within("every item ends", 20, work.wait_drained()).await.unwrap();
     counts(work).await
+}
+
+/// Whether the work-set has a problem with this cause, whose message contains `text`.
+async fn has_problem(node: &Coordinator, cause: Cause, text: &str) -> bool {
+    let problems = node.inspect().backlog_with_problems(NAME).await.in_time().problems;
+    problems.iter().any(|problem| problem.cause == cause && problem.message.contains(text))
 }
 
 /// Polls `runner` until `steps` has ended, and then drops it.

@@ -31,18 +31,18 @@ crate::case::cases! {
 
 const FIRST: &str = "i-00000";
 /// The node that is cut off.
-const CUT_OFF: &str = "cut";
+pub(super) const CUT_OFF: &str = "cut";
 
-async fn cut(cx: &Context) {
+pub(super) async fn cut(cx: &Context) {
     cx.inject(Fault::Cut(name(CUT_OFF))).await;
 }
 
-async fn heal(cx: &Context) {
+pub(super) async fn heal(cx: &Context) {
     cx.inject(Fault::Heal(name(CUT_OFF))).await;
 }
 
 /// Waits until the store has ended the session of `grant`. Until then it may still apply its requests.
-async fn until_ended(cx: &Context, grant: &Grant) {
+pub(super) async fn until_ended(cx: &Context, grant: &Grant) {
     let is_its = |worker: &Entry| worker.owner() == Some(grant.session());
     cx.until("the session ends", 10, async || !part(cx, "worker").await.iter().any(is_its)).await;
 }
@@ -133,7 +133,8 @@ async fn an_outage_does_not_count_although_another_attempt_has_begun(cx: Context
     assert_eq!(claims[0].abandonments(), 1);
     heal(&cx).await;
     // The node must not find the item free, and write it itself.
-    cx.until("the node has told", 20, async || !part(&cx, "control").await.is_empty()).await;
+    let is_told = |entry: &Entry| entry.key().name().as_str() == "outlived";
+    cx.until("the node has told", 20, async || part(&cx, "control").await.iter().any(is_told)).await;
     cx.until("a claim takes the death back", 20, async || {
         assert!(claims.remove(0).release().await.unwrap().is_applied());
         claims = work_of_other.next(1).await.unwrap();

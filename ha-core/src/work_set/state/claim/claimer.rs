@@ -22,7 +22,7 @@ use super::throttle::{Throttle, Toll};
 use super::window::Window;
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Output, SAMPLE, invariant};
-use crate::error::{Error, ErrorKind};
+use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::session::LossReason;
 use crate::session::commands::Restraint;
@@ -32,11 +32,11 @@ use crate::spi::{
 use crate::time::Instant;
 use crate::view::View;
 use crate::work_set::layout::Layout;
-use crate::work_set::lists::{Bundle, Terms, has_suspects, is_prefetched, time_of};
+use crate::work_set::lists::{Bundle, Terms, has_suspects, is_prefetched, time_of, tolerance_of};
 use crate::work_set::record::Record;
 use crate::work_set::state::finish::settle::{self, Settler};
 use crate::work_set::state::shared::control::may_limit;
-use crate::work_set::state::shared::held::{ClaimList, Held, Holdings};
+use crate::work_set::state::shared::held::{ClaimList, Held};
 use crate::work_set::state::shared::txn::{millis, read_items, read_settings};
 use crate::work_set::state::{
     Core, Delivery, NewClaim, Outputs, READY_WATCH, Reply, Reset, Want, pop_if, wrap,
@@ -69,6 +69,8 @@ pub(crate) struct Claimer {
     is_retired: bool,
     /// Whether the last claim had [survivors](super::super::shared::held). The next one does not prefetch.
     has_survivors: bool,
+    /// Whether the process has left suspects to other nodes at the last tick.
+    has_left_suspects: bool,
     is_watching_ready: bool,
     ready: View,
 }
@@ -115,6 +117,7 @@ impl Claimer {
             planned_with: None,
             is_retired: false,
             has_survivors: false,
+            has_left_suspects: false,
             is_watching_ready: false,
             ready: View::default(),
         }
@@ -133,6 +136,8 @@ impl Claimer {
             // The next claim sets these.
             planned_with: _,
             has_survivors: _,
+            // Each tick sets it.
+            has_left_suspects: _,
             // These describe the store.
             store_chooses: _,
             store_combines: _,
@@ -240,6 +245,8 @@ impl Claimer {
         let terms_of = |want: &Want| Terms {
             max_abandons: want.policy.retry.max_abandons,
             is_prefetched: may_prefetch && want.policy.prefetch() > 0 && want.limit < core.limits.batch,
+            origin: core.process.origin,
+            tolerance: core.control.settings().outage_tolerance,
         };
         let terms = self.wants.front().map(terms_of).unwrap_or_default();
         let sharing = self.wants.iter().take_while(|want| terms_of(want) == terms);
@@ -249,7 +256,7 @@ impl Claimer {
         let most = if is_held_back { 1 } else { most };
         // A suspect must not wait for a handler.
         let is_refill = self.wants.front().is_some_and(Want::is_refill);
-        Demand { items: items.min(most), terms, takes_suspect: core.held.admits_suspect() && !is_refill }
+        Demand { items: items.min(most), terms, takes_suspect: core.admits_suspect() && !is_refill }
     }
 
     fn may_prefetch(&self, core: &Core) -> bool {
@@ -264,6 +271,11 @@ impl Claimer {
             self.refuse_non_blocking(&core.error("claim items of", ErrorKind::Unavailable, reason), out);
         } else if let Some(until) = core.session.hold_until() {
             let reason = "the store may have lost grants and holds back new ones; try again later";
+            let error = core.error("claim items of", ErrorKind::Recovering, reason).with_until(until);
+            self.refuse_non_blocking(&error, out);
+        } else if let Some(until) = core.lost_claims.until() {
+            let reason =
+                "the store may have lost claims, which last for the outage tolerance; try again later";
             let error = core.error("claim items of", ErrorKind::Recovering, reason).with_until(until);
             self.refuse_non_blocking(&error, out);
         } else if core.restraint == Restraint::Stopped {
@@ -318,7 +330,10 @@ impl Claimer {
         if self.has_candidates() && self.throttle.waits_for_clock(core, context.now, out) {
             return None;
         }
-        self.claim_or_search(core, context)
+        let (step, txn) = self.claim_or_search(core, context)?;
+        // A handler that outlasts a crash of the store needs its claim afterwards.
+        let is_lasting = step.is_claim() && core.control.settings().outage_tolerance.is_some();
+        Some((step, if is_lasting { txn.lasting() } else { txn }))
     }
 
     /// Builds a take together with the queued settlements, if both are due and the store allows it.
@@ -343,12 +358,11 @@ impl Claimer {
     }
 
     fn is_ready_to_send(&self, core: &Core) -> bool {
-        let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
         let has_joined = core.workers.has_joined() && core.workers.is_known() && core.control.is_known();
         let has_nothing = self.search.supply == Supply::Exhausted || self.throttle.is_waiting();
         // A caller that does not wait must not get the idea that nothing is ready.
         let is_paused = core.fitness.is_paused() && !self.has_non_blocking();
-        !self.is_empty() && !has_nothing && !is_paused && may_claim && has_joined
+        !self.is_empty() && !has_nothing && !is_paused && core.may_claim() && has_joined
     }
 
     fn begin_search(&mut self) {
@@ -437,7 +451,10 @@ impl Claimer {
                 self.on_conflict(chosen, &conflict, core, out);
             }
             (Step::Take, Reply::Conflict(conflict)) => self.on_conflict(Vec::new(), &conflict, core, out),
-            (_, Reply::Failed(error)) => {
+            (step, Reply::Failed(error)) => {
+                if step.is_claim() && error.effect() == Effect::Unknown {
+                    core.held.doubt_lists();
+                }
                 self.search.discard();
                 self.throttle.restart();
                 self.refuse_non_blocking(&error, out);
@@ -538,15 +555,18 @@ impl Claimer {
         core.held.put_list(name.clone(), ClaimList { stamp: list.clone(), open });
         core.held.lose_older(items.iter().map(|(entry, _)| entry.key().name()), out);
         let mut claims = self.hold(items, &name, &list, core, now);
-        // During a hold, an earlier holder may still work on the items. Or an operator has drained
-        // the node or paused the work-set since the request was sent.
-        let is_on_hold = core.session.hold_until().is_some_and(|until| now < until);
-        let may_hand_out = !is_on_hold && core.restraint != Restraint::Stopped && !plan.is_beyond_limit;
-        let survivors = claims.split_off(usable);
-        if may_hand_out {
-            self.hand_out(&mut claims, is_prefetched(&name), out);
+        let may_hand_out = !plan.is_beyond_limit && is_still_wanted(&name, core, now);
+        let mut refused = claims.split_off(usable);
+        if core.layout.has_keys() || core.fitness.leaves_suspects() {
+            let (allowed, others): (VecDeque<_>, _) =
+                claims.into_iter().partition(|new| may_start(new, core));
+            claims = allowed;
+            refused.extend(others);
         }
-        settler.release(claims.into_iter().chain(survivors).map(|new| (new.claim, new.id)), core, out);
+        if may_hand_out {
+            self.hand_out(&mut claims, is_prefetched(&name), core, out);
+        }
+        settler.release(claims.into_iter().chain(refused).map(|new| (new.claim, new.id)), core, out);
         if may_hand_out && !core.workers.has_joined() {
             // The worker entry was deleted before this reply arrived.
             core.notice_deleted_entries(out);
@@ -577,11 +597,20 @@ impl Claimer {
     }
 
     /// Gives claims to the callers, in their order. Some are left if a caller has stopped waiting.
-    fn hand_out(&mut self, claims: &mut VecDeque<NewClaim>, is_prefetched: bool, out: &mut Outputs) {
+    fn hand_out(
+        &mut self,
+        claims: &mut VecDeque<NewClaim>,
+        is_prefetched: bool,
+        core: &mut Core,
+        out: &mut Outputs,
+    ) {
         while !claims.is_empty()
             && let Some(want) = self.wants.pop_front()
         {
-            let claims = claims.drain(..want.most(is_prefetched).min(claims.len())).collect();
+            let claims = Vec::from_iter(claims.drain(..want.most(is_prefetched).min(claims.len())));
+            if core.control.key_limits().are_used() {
+                claims.iter().for_each(|new| core.on_started(new.claim));
+            }
             out.push(Output::Deliver(Delivery::Claimed { want, claims }));
         }
     }
@@ -627,16 +656,18 @@ impl Claimer {
     }
 
     /// Searches again if a timer has fired, or if the process may take the next suspect.
-    pub(crate) fn tick(&mut self, held: &mut Holdings, now: Instant) {
+    pub(crate) fn tick(&mut self, core: &mut Core, now: Instant) {
         for timer in [&mut self.search.next_due, &mut self.search.head_start_ends] {
             if timer.take_if(|at| *at <= now).is_some() {
                 self.search.supply = Supply::Changed;
             }
         }
         self.throttle.tick(now);
-        if held.end_trial(now) {
+        let leaves_suspects = core.fitness.leaves_suspects();
+        if core.held.end_trial(now) || (self.has_left_suspects && !leaves_suspects) {
             self.search.discard();
         }
+        self.has_left_suspects = leaves_suspects;
     }
 
     /// Starts or stops the watch on `ready`.
@@ -672,7 +703,7 @@ impl Claimer {
     /// Searches at once if the watch shows a preferred list, and soon if it shows another.
     pub(crate) fn pursue_ready_lists(&mut self, core: &Core, now: Instant) {
         let lists = self.ready.entries().map(|entry| entry.key().name());
-        let mut lists = lists.filter(|list| core.held.admits_suspect() || !has_suspects(list)).peekable();
+        let mut lists = lists.filter(|list| core.admits_suspect() || !has_suspects(list)).peekable();
         if lists.peek().is_none() {
             self.search.head_start_ends = None;
             return;
@@ -824,6 +855,24 @@ impl Search {
         lists.retain(|list| end.is_none_or(|end| list.rank() <= end));
         lists
     }
+}
+
+/// Whether the claims of the new `list` may begin, after what the process has learned since its request.
+fn is_still_wanted(list: &Name, core: &mut Core, now: Instant) -> bool {
+    core.expire_timers(now);
+    // After a rollback, an earlier holder may still work on the items.
+    let is_on_hold = core.session.is_on_hold() || core.lost_claims.until().is_some();
+    // The wait after a later rollback would follow the settings, and be too short for these claims.
+    let is_too_tolerant = tolerance_of(list) > core.control.settings().outage_tolerance;
+    // An operator may have drained the node, or paused the work-set.
+    !is_on_hold && !is_too_tolerant && core.restraint != Restraint::Stopped
+}
+
+/// Whether this process may start the item of a new claim.
+fn may_start(new: &NewClaim, core: &Core) -> bool {
+    core.held.get(new.claim).is_some_and(|Held { record, .. }| {
+        core.is_within_key_limit(record) && !(record.is_suspect() && core.fitness.leaves_suspects())
+    })
 }
 
 /// The items of `bundle` that exist and still belong to the list that their id was taken from.

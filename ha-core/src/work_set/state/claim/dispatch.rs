@@ -109,13 +109,12 @@ impl Dispatch {
     /// Whether this process may leave the watch on `ready` to the dispatchers.
     pub(crate) fn relies_on_dispatchers(&self, core: &Core, claimer: &Claimer) -> bool {
         let has_dispatchers = core.workers.is_known() && self.dispatchers.len() >= DISPATCHERS_TO_SLEEP;
-        let may_claim = core.restraint == Restraint::Free && !core.session.is_on_hold();
         has_dispatchers
-            && may_claim
+            && core.may_claim()
             && core.workers.me().is_some_and(|me| !me.record.is_dispatcher)
             && !matches!(self.sleep, Sleep::InDoubt(_))
             // Dispatchers would wake it again and again for suspects that it may not take.
-            && core.held.admits_suspect()
+            && core.admits_suspect()
             && !core.workers.lacks_items()
             && !core.fitness.is_held_back()
             && !self.refused.is_running()
@@ -373,6 +372,7 @@ impl Dispatch {
             dispatches_keys,
             keeping: core.workers.keeping(),
             condition: core.fitness.condition(),
+            crashes: core.fitness.crashes(),
             ..me.record
         };
         (record != me.record)

@@ -67,10 +67,10 @@ impl Claiming {
     }
 
     pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
-        self.claimer.tick(&mut core.held, now);
         let is_working = !self.claimer.is_empty() || !core.held.is_empty();
         let takes_part = !core.is_drained && !core.is_shutting_down();
         core.fitness.tick(is_working, takes_part, now);
+        self.claimer.tick(core, now);
     }
 
     /// Begins or ends the role of a dispatcher. Call it only while there is a session.

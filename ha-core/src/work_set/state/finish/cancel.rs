@@ -48,6 +48,11 @@ impl Canceller {
         }
     }
 
+    /// Has all items read, because their claims were away while the watch was.
+    pub(crate) fn check_all(&mut self) {
+        self.has_missed = true;
+    }
+
     fn on_entry(&mut self, entry: &Entry) {
         if self.seen.as_ref().is_some_and(|(stamp, _)| stamp == entry.stamp()) {
             return;
@@ -109,7 +114,7 @@ impl Canceller {
             let Some(held) = core.held.get(claim) else { continue };
             let reason = match items.get(&held.id) {
                 Some((stamp, _)) if *stamp == held.stamp => {
-                    if was_named {
+                    if was_named && held.record.is_kept() {
                         core.held.recall(claim);
                     }
                     continue;

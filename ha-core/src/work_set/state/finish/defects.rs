@@ -13,6 +13,7 @@ pub(crate) fn complete_without_token(
     holdings: &mut Holdings,
 ) -> Settlement {
     let held = Held {
+        heir: None,
         id: settlement.id.clone(),
         stamp: stamp.clone(),
         record: record.clone(),

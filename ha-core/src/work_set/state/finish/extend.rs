@@ -1,7 +1,8 @@
 //! Moves the deadlines of claims.
 //!
 //! A deadline exists only in this process, so an extension writes nothing. Its request has only the
-//! guards of a completion. They show the caller whether its claims still stand.
+//! guards of a completion. They show the caller whether its claims still stand. Claims with an outage tolerance
+//! get no request, because their handlers have to go on without the store.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -14,6 +15,7 @@ use crate::session::LossReason;
 use crate::spi::{Conflict, Txn};
 use crate::time::Instant;
 use crate::work_set::claim::Settled;
+use crate::work_set::state::shared::held::Held;
 use crate::work_set::state::{Core, Delivery, Outputs, Reply, pop_if};
 
 #[derive(Debug, Default)]
@@ -32,7 +34,21 @@ pub(crate) struct Call {
 }
 
 impl Extender {
-    pub(crate) fn push(&mut self, call: Call, core: &Core, out: &mut Outputs) {
+    pub(crate) fn push(
+        &mut self,
+        call: Call,
+        core: &mut Core,
+        settler: &mut Settler,
+        now: Instant,
+        out: &mut Outputs,
+    ) {
+        let has_tolerance = |(claim, _): &(u64, Name)| {
+            settler.former.outlasting.contains(*claim)
+                || core.held.get(*claim).is_some_and(Held::has_tolerance)
+        };
+        if call.claims.iter().any(has_tolerance) {
+            return call.extend(core, settler, now, out);
+        }
         self.calls.push_back(call);
         self.answer_ended(core, out);
     }
@@ -65,7 +81,7 @@ impl Extender {
         call: Call,
         reply: Reply,
         core: &mut Core,
-        settler: &Settler,
+        settler: &mut Settler,
         now: Instant,
         out: &mut Outputs,
     ) {
@@ -93,13 +109,15 @@ impl Call {
     }
 
     /// Moves the deadlines of the claims that are held and not about to be settled.
-    fn extend(&self, core: &mut Core, settler: &Settler, now: Instant, out: &mut Outputs) {
+    fn extend(&self, core: &mut Core, settler: &mut Settler, now: Instant, out: &mut Outputs) {
         let deadline = now + self.span;
         core.held.wake_by(deadline);
         let mut results = Vec::new();
         for (&(claim, _), &attempt) in self.claims.iter().zip(&self.attempts) {
             if attempt.is_some() && attempt == attempt_of(claim, core) && !settler.is_ending(claim) {
                 core.held.start_deadline(claim, deadline, out);
+                results.push(Settled::Applied);
+            } else if settler.former.outlasting.start_deadline(claim, deadline, out) {
                 results.push(Settled::Applied);
             } else {
                 results.push(Settled::Stale);

@@ -1,6 +1,6 @@
 //! Ends the claims of a session that this process has outlived.
 //!
-//! The grants end with the session, but the process still knows how each attempt went. In its next
+//! The grants end with the session, unless they [outlast](super::outlast) it. But the process still knows how each attempt went. In its next
 //! session it stores the verdicts that were waiting. It gives the other items back as interrupted by
 //! an outage, which counts against none of them.
 //!
@@ -23,23 +23,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::outlast::Outlasting;
 use super::settle::{Verdict, is_permanent};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::{Key, Name};
+use crate::session::LossReason;
 use crate::spi::{Committed, Entry, Listing, Page, Stamp, Txn};
+use crate::time::Instant;
 use crate::work_set::history::{AttemptEnd, Occasion};
 use crate::work_set::layout::Layout;
-use crate::work_set::lists::{List, is_prefetched, worker_of};
+use crate::work_set::lists::{List, is_prefetched};
 use crate::work_set::queues::InQueue;
 use crate::work_set::record::{Counted, Record, Stage};
 use crate::work_set::state::keyed::writes::Tails;
-use crate::work_set::state::shared::held::{Activity, Held};
+use crate::work_set::state::shared::held::{Activity, Held, lost};
 use crate::work_set::state::shared::known::Known;
 use crate::work_set::state::shared::successors::Successors;
 use crate::work_set::state::shared::txn::{Draft, millis};
 use crate::work_set::state::shared::workers::{OwnWrites, session_of};
-use crate::work_set::state::{Core, Reply};
+use crate::work_set::state::{Core, Outputs, Reply};
 
 /// After this many conflicts and failures in a session, other requests no longer wait for these.
 const SETBACKS: u32 = 8;
@@ -50,6 +53,8 @@ const PLACES: usize = 2;
 pub(crate) struct FormerClaims {
     claims: BTreeMap<u64, Former>,
     setbacks: u32,
+    /// The claims whose handlers go on. One that ends before its next session becomes one of the others.
+    pub(crate) outlasting: Outlasting,
 }
 
 #[derive(Debug)]
@@ -90,12 +95,51 @@ impl FormerClaims {
         self.setbacks = 0;
         // The rescue of an item that rests counts nothing.
         for (claim, held) in claims.filter(|(_, held)| !matches!(held.activity, Activity::Resting(_))) {
-            let Some(session) = worker_of(&held.list).as_ref().and_then(session_of).map(Name::internal)
-            else {
-                continue;
-            };
+            if held.has_tolerance() && held.activity == Activity::Running {
+                self.outlasting.insert(claim, held);
+            } else {
+                self.insert(claim, held);
+            }
+        }
+    }
+
+    fn insert(&mut self, claim: u64, held: Held) {
+        if let Some(session) = held.worker().as_ref().and_then(session_of).map(Name::internal) {
             self.claims.insert(claim, Former { held, session, verdict: None });
         }
+    }
+
+    /// Notes that the handler of `claim` no longer goes on.
+    pub(crate) fn stop(&mut self, claim: u64) {
+        if let Some(held) = self.outlasting.remove(claim) {
+            self.insert(claim, held);
+        }
+    }
+
+    /// Ends an outlasting claim whose list is gone. Its verdict may still replace a rescue.
+    pub(crate) fn lose(&mut self, claim: u64, core: &Core, out: &mut Outputs) {
+        self.stop(claim);
+        self.decide(core);
+        out.push(lost(claim, LossReason::Forgotten));
+    }
+
+    /// Ends the outlasting claims whose deadline has passed, and tells the rescuer which lists are still needed.
+    pub(crate) fn tick(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) {
+        for claim in self.outlasting.tick(now) {
+            self.stop(claim);
+            // An extension needs no store, so the handler is to blame.
+            if let Some(former) = self.claims.get_mut(&claim) {
+                former.verdict = Some(Verdict::at_deadline(&former.held.policy));
+            }
+            out.push(lost(claim, LossReason::Overdue));
+        }
+        let all = self.claims.values().map(|it| &it.held).chain(self.outlasting.iter().map(|(_, held)| held));
+        let lists =
+            BTreeSet::from_iter(all.filter(|held| held.has_tolerance()).map(|held| held.list.clone()));
+        if !core.former_lists.is_subset(&lists) {
+            core.held.doubt_lists();
+        }
+        core.former_lists = lists;
     }
 
     /// Keeps `verdict` for the next session. Returns false if it says no more than that the claim was
@@ -104,8 +148,9 @@ impl FormerClaims {
         let Some(former) = self.claims.get_mut(&claim).filter(|it| it.verdict.is_none()) else {
             return false;
         };
-        // A deadline may have passed only because its extension did not reach the store.
-        let is_loss = *verdict == Verdict::Release || *verdict == Verdict::at_deadline(&former.held.policy);
+        // Without a tolerance, a deadline may have passed only because its extension did not reach the store.
+        let is_overdue = *verdict == Verdict::at_deadline(&former.held.policy);
+        let is_loss = *verdict == Verdict::Release || (is_overdue && !former.held.has_tolerance());
         if is_loss || planted(Bug::ResultEndsWithSession) {
             return false;
         }
@@ -113,8 +158,12 @@ impl FormerClaims {
         true
     }
 
-    /// Decides about the attempts without a result. Unless an outage has ended them, they are abandoned.
-    pub(crate) fn on_session_up(&mut self, core: &Core) {
+    /// Decides about the attempts without a result, once there is a session. Unless an outage has ended them,
+    /// they are abandoned.
+    pub(crate) fn decide(&mut self, core: &Core) {
+        if core.session.is_down() {
+            return;
+        }
         self.claims.retain(|_, former| {
             if former.verdict.is_none() && core.outlived.is_own(&former.session) {
                 former.verdict = Some(Verdict::Outage);
@@ -124,7 +173,7 @@ impl FormerClaims {
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.claims.is_empty()
+        self.claims.is_empty() && self.outlasting.is_empty()
     }
 
     /// Whether they go before all other requests, so that this process does not run their items again.
@@ -135,7 +184,7 @@ impl FormerClaims {
     // Requests and replies ------------------------------------------------------------------------
 
     pub(crate) fn next_request(&self, core: &Core) -> Option<(Step, Txn)> {
-        if self.is_empty() || !core.workers.has_joined() {
+        if self.claims.is_empty() || !core.workers.has_joined() {
             return None;
         }
         let batch = self.next_batch(core);
@@ -274,7 +323,8 @@ impl FormerClaims {
             let former = self.claims.get(&found.claim)?;
             let verdict = former.verdict.as_ref()?;
             let now = millis(context.wall);
-            let occasion = Occasion { node: Some(core.node.as_str()), session: former.session.as_str(), now };
+            let occasion =
+                Occasion { node: Some(core.process.node.as_str()), session: former.session.as_str(), now };
             let record = verdict.apply(&former.held, occasion);
             let position = verdict.position(&former.held, now);
             if !batch.draft.fits(&record, position, batch.lists.len() + PLACES) {

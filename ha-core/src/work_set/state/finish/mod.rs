@@ -6,17 +6,17 @@
 //! | [`extend`] | moves the deadlines of claims |
 //! | [`cancel`] | ends the claims of items that were cancelled or removed |
 //! | [`former`] | ends the claims of a session that this process has outlived |
+//! | [`outlast`] | continues those claims, in a work-set with an outage tolerance |
 //! | [`keep`], [`balance`] | keep postponed items in this process; spread them over the workers |
 
 mod balance;
 mod cancel;
 mod defects;
-mod extend;
+pub(super) mod extend;
 mod former;
 mod keep;
+mod outlast;
 pub(super) mod settle;
-
-use std::time::Duration;
 
 use cancel::Canceller;
 use extend::Extender;
@@ -27,7 +27,6 @@ use super::claim::Claiming;
 use super::upkeep::retention::Cleaner;
 use super::{Core, Delivery, Outputs, Part, Reply, Reset, Want, wrap};
 use crate::engine::{Context, Output, invariant};
-use crate::names::Name;
 use crate::spi::Txn;
 use crate::time::Instant;
 use crate::work_set::claim::Settled;
@@ -49,6 +48,8 @@ pub(super) enum Task {
     EndFormer,
     /// Like `EndFormer`, while that is urgent.
     EndFormerFirst,
+    Resume,
+    Leave,
 }
 
 #[derive(Debug)]
@@ -57,6 +58,7 @@ pub(crate) enum Step {
     Extend(extend::Call),
     Cancel(cancel::Step),
     EndFormer(former::Step),
+    Outlast(outlast::Step),
 }
 
 impl Finishing {
@@ -88,15 +90,20 @@ impl Finishing {
         }
     }
 
-    pub(super) fn extend(
-        &mut self,
-        caller: u64,
-        claims: Vec<(u64, Name)>,
-        span: Duration,
-        core: &Core,
-        out: &mut Outputs,
-    ) {
-        self.extender.push(extend::Call::new(caller, claims, span, core), core, out);
+    pub(super) fn extend(&mut self, call: extend::Call, core: &mut Core, now: Instant, out: &mut Outputs) {
+        self.extender.push(call, core, &mut self.settler, now, out);
+    }
+
+    pub(super) fn start_deadline(&mut self, claim: u64, at: Instant, core: &mut Core, out: &mut Outputs) {
+        if !self.settler.former.outlasting.start_deadline(claim, at, out) {
+            core.held.start_deadline(claim, at, out);
+        }
+    }
+
+    /// The holder of a claim has stopped working on its item.
+    pub(super) fn on_unused(&mut self, claim: u64, core: &mut Core) {
+        core.held.on_unused(claim);
+        self.settler.former.outlasting.on_unused(claim);
     }
 
     /// Queues a caller that waits until kept items are due.
@@ -125,6 +132,7 @@ impl Finishing {
         out: &mut Outputs,
     ) {
         self.settler.expire_overdue(core, context.now, out);
+        self.settler.former.tick(core, context.now, out);
         self.keeper.tick(core, &claiming.claimer, &mut self.settler, context, out);
         self.keeper.balance.tick(&claiming.claimer, || claiming.is_asleep(core), context.now);
     }
@@ -140,6 +148,10 @@ impl Finishing {
             Task::Settle => wrap(self.settler.next_request(core, context), Step::Settle),
             Task::Extend => wrap(self.extender.next_request(core, out), Step::Extend),
             Task::Cancel => wrap(self.canceller.next_request(core), Step::Cancel),
+            Task::Resume => wrap(self.settler.former.outlasting.next_resumption(core), Step::Outlast),
+            // The settlements may still delete the lists.
+            Task::Leave if !self.settler.is_empty() => None,
+            Task::Leave => wrap(self.settler.former.outlasting.next_leave(core), Step::Outlast),
             Task::EndFormerFirst if !self.settler.former.is_urgent() => None,
             Task::EndFormerFirst | Task::EndFormer => {
                 wrap(self.settler.former.next_request(core), Step::EndFormer)
@@ -158,10 +170,21 @@ impl Finishing {
     ) -> Option<(Step, Txn)> {
         match step {
             Step::Settle(step) => self.settler.on_reply(step, reply, core, cleaner, context, out),
-            Step::Extend(call) => self.extender.on_reply(call, reply, core, &self.settler, context.now, out),
+            Step::Extend(call) => {
+                self.extender.on_reply(call, reply, core, &mut self.settler, context.now, out)
+            }
             Step::Cancel(step) => self.canceller.on_reply(step, reply, core, context.now, out),
             Step::EndFormer(step) => {
                 return wrap(self.settler.former.on_reply(step, reply, core, context), Step::EndFormer);
+            }
+            Step::Outlast(step) => {
+                if matches!(step, outlast::Step::Resume { .. }) {
+                    self.canceller.check_all();
+                }
+                let former = &mut self.settler.former;
+                let (next, lost) = former.outlasting.on_reply(step, reply, core, context.now, out);
+                lost.into_iter().for_each(|claim| former.lose(claim, core, out));
+                return wrap(next, Step::Outlast);
             }
         }
         None
@@ -170,13 +193,15 @@ impl Finishing {
 
 impl Part for Finishing {
     fn next_wake(&self, core: &Core) -> Option<Instant> {
-        self.keeper.next_wake(core)
+        self.keeper.next_wake(core).into_iter().chain(self.settler.former.outlasting.next_wake()).min()
     }
 
     fn is_idle(&self, core: &Core) -> bool {
         // A shutdown opens no further session.
         let is_over = core.session.is_down() && core.is_shutting_down();
-        self.settler.is_empty() && self.extender.is_empty() && (self.settler.former.is_empty() || is_over)
+        let former = &self.settler.former;
+        let has_former = !former.is_empty() || former.outlasting.lists_to_leave(core).next().is_some();
+        self.settler.is_empty() && self.extender.is_empty() && (!has_former || is_over)
     }
 
     fn has_to_write(&self, core: &Core) -> bool {

@@ -28,7 +28,8 @@ use crate::time::Instant;
 use crate::work_set::claim::{Recorded, Settled};
 use crate::work_set::history::{AttemptEnd, OUTAGE, Occasion};
 use crate::work_set::options::Policy;
-use crate::work_set::record::{Counted, Record, Stage};
+use crate::work_set::queues::{InQueue, Place};
+use crate::work_set::record::{Counted, Record, Stage, Times};
 use crate::work_set::state::claim::take::Settling;
 use crate::work_set::state::keyed::writes::Tails;
 use crate::work_set::state::shared::held::{Activity, ClaimList, Held, Holdings};
@@ -63,8 +64,8 @@ impl Ending {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// The item is done, with this result. Its successors are added.
-    Complete(Bytes, Successors),
+    /// The item is done.
+    Complete(Completion),
     /// The attempt has failed for this reason. The item is retried, unless it has failed too often.
     Fail(String),
     /// The item is a dead letter for this reason.
@@ -81,10 +82,21 @@ pub(crate) enum Verdict {
     Release,
     /// No handler has begun. The item keeps its age, and the claim does not count as an attempt.
     Return,
+    /// Like `Return`, for an item above the limit of its key. It waits for its turn again.
+    Withdraw,
     /// The deadline of the claim has passed. That counts as an abandoned claim.
     Overdue,
     /// An outage has ended the claim. The item keeps its age, and nothing counts against it.
     Outage,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Completion {
+    pub(crate) result: Bytes,
+    /// The items that are added with it.
+    pub(crate) successors: Successors,
+    /// When the attempt began, in milliseconds since 1970.
+    pub(crate) started: u64,
 }
 
 impl Verdict {
@@ -115,9 +127,14 @@ impl Verdict {
             before = before.noting(occasion, end, reason);
         }
         match self {
-            Self::Complete(result, _) => {
+            Self::Complete(Completion { result, started, .. }) => {
                 let stage = Stage::Done { at: now, token: held.token, until: Some(retention.end(now)) };
-                Record { stage, payload: result, ..before }
+                Record {
+                    stage,
+                    payload: result,
+                    times: Times { started: *started, ..before.times },
+                    ..before
+                }
             }
             Self::Fail(reason) => {
                 let failures = before.failures.saturating_add(1);
@@ -145,6 +162,17 @@ impl Verdict {
             Self::Return => {
                 Record { stage: Stage::Open { due: 0 }, claims: before.claims.saturating_sub(1), ..before }
             }
+            Self::Withdraw => {
+                let withdrawn =
+                    |queue: &InQueue| InQueue { place: Place::Withdrawn(queue.position()), ..queue.clone() };
+                let queue = before.queue.as_ref().map(withdrawn);
+                Record {
+                    stage: Stage::Open { due: 0 },
+                    claims: before.claims.saturating_sub(1),
+                    queue,
+                    ..before
+                }
+            }
             Self::Overdue => before.abandoned(retry.max_abandons, now, OVERDUE),
         }
     }
@@ -159,6 +187,7 @@ impl Verdict {
             | Self::Merge { .. }
             | Self::Release
             | Self::Return
+            | Self::Withdraw
             | Self::Overdue
             | Self::Outage => {}
         }
@@ -173,6 +202,7 @@ impl Verdict {
             Self::Complete(..)
             | Self::Release
             | Self::Return
+            | Self::Withdraw
             | Self::GiveBack { .. }
             | Self::Merge { .. } => None,
         }
@@ -192,12 +222,12 @@ impl Verdict {
 
     /// The items that it adds, if there are any.
     pub(super) fn successors(&self) -> Option<&Successors> {
-        let Self::Complete(_, successors) = self else { return None };
+        let Self::Complete(Completion { successors, .. }) = self else { return None };
         (successors.len() > 0).then_some(successors)
     }
 
     pub(super) fn successors_mut(&mut self) -> Option<&mut Successors> {
-        let Self::Complete(_, successors) = self else { return None };
+        let Self::Complete(Completion { successors, .. }) = self else { return None };
         (successors.len() > 0).then_some(successors)
     }
 }
@@ -302,10 +332,14 @@ impl Settler {
             let results = endings.iter().map(|_| None).collect();
             self.calls.insert(caller, Call { results, missing: endings.len() });
         }
-        let settlement = |(at, ending)| Settlement::new(ending, policy, caller.map(|caller| (caller, at)));
-        self.queue.extend(endings.into_iter().enumerate().map(settlement));
-        if core.session.is_down() {
-            self.on_session_down(core, out);
+        for (at, ending) in endings.into_iter().enumerate() {
+            let settlement = Settlement::new(ending, policy, caller.map(|caller| (caller, at)));
+            if core.session.is_down() || self.former.outlasting.contains(settlement.claim) {
+                self.keep_for_later(settlement, core, out);
+                self.former.decide(core);
+            } else {
+                self.queue.push_back(settlement);
+            }
         }
     }
 
@@ -318,7 +352,9 @@ impl Settler {
     ) {
         let endings = claims.into_iter().map(|(claim, id)| {
             core.held.on_unused(claim);
-            Ending::new(claim, id, Verdict::Return)
+            let is_withdrawn =
+                core.held.get(claim).is_some_and(|held| !core.is_within_key_limit(&held.record));
+            Ending::new(claim, id, if is_withdrawn { Verdict::Withdraw } else { Verdict::Return })
         });
         let endings = endings.collect();
         self.push(None, core.policy, endings, core, out);
@@ -408,16 +444,24 @@ impl Settler {
         let Self { queue, ended, calls: _, flushes: _, tails: _, has_failed: _, former: _ } = self;
         let settlements: Vec<_> = queue.drain(..).chain(ended.drain(..)).collect();
         for settlement in settlements {
-            let may_keep = !settlement.is_late && !core.is_shutting_down();
-            let result = if may_keep && self.former.keep(settlement.claim, &settlement.verdict) {
+            self.keep_for_later(settlement, core, out);
+        }
+    }
+
+    /// Answers the caller of a settlement whose claim is from a former session.
+    fn keep_for_later(&mut self, settlement: Settlement, core: &Core, out: &mut Outputs) {
+        self.former.stop(settlement.claim);
+        // A shutdown opens no further session.
+        let is_over = core.is_shutting_down() && core.session.is_down();
+        let result =
+            if !settlement.is_late && !is_over && self.former.keep(settlement.claim, &settlement.verdict) {
                 Err(kept_for_later(&settlement))
             } else if settlement.may_be_applied {
                 Err(cut_off(&settlement))
             } else {
                 Ok(Settled::Stale)
             };
-            self.answer(settlement, result, out);
-        }
+        self.answer(settlement, result, out);
     }
 
     pub(crate) fn check_invariants(&self) {
@@ -476,7 +520,8 @@ impl Settler {
     ) -> Option<(Vec<Settlement>, Draft<'a>)> {
         let draft = core.draft(context).map(|draft| draft.knowing(std::mem::take(&mut self.tails)));
         let session = core.session.id()?.as_str();
-        let occasion = Occasion { node: Some(core.node.as_str()), session, now: millis(context.wall) };
+        let occasion =
+            Occasion { node: Some(core.process.node.as_str()), session, now: millis(context.wall) };
         let mut batch = draft.map(|draft| Batch::new(draft, self.queue.len().min(core.limits.batch), core));
         let mut deferred = Vec::new();
         while let Some(mut settlement) = self.queue.pop_front() {

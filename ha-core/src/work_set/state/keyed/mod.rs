@@ -1,4 +1,4 @@
-//! Runs the items of each key one at a time, in the order of their additions.
+//! Starts the items of each key in the order of their additions: one at a time, or up to its limit.
 //!
 //! # The protocol
 //!
@@ -35,17 +35,38 @@
 //! Workers never change a tail, and delete it only at the end of the queue. So they do not compete
 //! with producers, and no step costs more for a long queue.
 //!
+//! # Limits
+//!
+//! A key with another limit than 1 has a [window](crate::work_set::window), which counts its turns. A turn
+//! ends as above, and only the sequencer writes the window. It acts on these events:
+//!
+//! | event | how the sequencer learns of it |
+//! |---|---|
+//! | an item has ended | its turn is in a list, as above |
+//! | an item was claimed | the claim is one of this process |
+//! | an item was added to a key with room | the tail says that there is room, so the addition files a notice |
+//! | the limit was raised | the change files a notice, and each worker reports its claims again |
+//! | an item was claimed above the limit | its worker *withdraws* it: the item waits again, and a notice names it |
+//!
+//! * **The limit holds.** Each turn is given in a commit that requires the window and the settings to be
+//!   unchanged. The item stores how many others had a turn then. Each claim reads the settings, and its item
+//!   starts only if that number is below the limit. Of `n + 1` items with a turn, the last to get it has
+//!   stored at least `n`. So a lower limit applies at once, without a write of the items.
+//! * **Items start in order.** Items get turns only once all earlier ones were claimed. Those of one commit
+//!   share a list, and a claim takes the first ids of a list.
+//!
 //! # The files
 //!
 //! | file | its job |
 //! |---|---|
 //! | [`writes`] | what a change of an item means for its queue; a part of each [`Draft`](super::shared::txn::Draft) |
 //! | [`turns`] | the turns that this process has to move on |
-//! | [`sequence`] | gives them to the next items |
+//! | [`sequence`], [`advance`] | give them to the next items: the requests of a batch; the writes for one key |
 //! | [`sweep`] | finds the turns of dead workers, and those that need not wait any longer |
 //! | [`reserve`] | keeps a busy producer from starving a slower one |
 //! | [`strays`] | takes over the items whose addition has raced with the enabling of keys |
 
+mod advance;
 pub(super) mod reserve;
 mod sequence;
 mod strays;
@@ -180,7 +201,7 @@ impl Keyed {
             peers.claimer.on_supplier_failed(error, out);
         }
         let has_given_turns =
-            matches!((&step, &reply), (Step::Sequence(sequence::Step::Write(_)), Reply::Committed(_)));
+            matches!((&step, &reply), (Step::Sequence(sequence::Step::Write { .. }), Reply::Committed(_)));
         match step {
             Step::Adopt(step) => return wrap(self.adopter.on_reply(step, reply, core, context), Step::Adopt),
             Step::Reserve(step) => {

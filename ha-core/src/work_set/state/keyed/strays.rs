@@ -123,7 +123,7 @@ impl Source {
         let [ready, later, claims] = committed.reads.as_slice() else { return None };
         if let Some(entry) = [ready, later].into_iter().flat_map(Listing::entries).next() {
             let ids = List::decode(entry.value()).unwrap_or_default().ids;
-            let bundle = Bundle { parts: vec![Part { list: entry.key().name().clone(), ids }] };
+            let bundle = Bundle::of(vec![Part { list: entry.key().name().clone(), ids }]);
             return Some(Self { stamp: entry.stamp().clone(), bundle, worker: None });
         }
         let abandoned = |entry: &Entry| {

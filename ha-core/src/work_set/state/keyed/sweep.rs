@@ -12,7 +12,7 @@ use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Committed, Listing, Order, Page, Stamp, Txn};
 use crate::work_set::lists::{Bundle, worker_of};
-use crate::work_set::queues::{Parked, Queues, Turn};
+use crate::work_set::queues::{Notice, Parked, Queues};
 use crate::work_set::settings::OnDeadLetter;
 use crate::work_set::state::shared::workers::OwnWrites;
 use crate::work_set::state::{Core, Reply};
@@ -127,7 +127,7 @@ impl Sweep {
         let mut draft = core.draft(context)?;
         for (stamp, parked) in &self.free {
             draft.delete(stamp);
-            draft.pass_turn(parked.turn.clone());
+            draft.notify(Notice::Ended(parked.turn.clone()));
         }
         // The watch may not yet show that dead letters block their keys again.
         if skips_dead_letters(core)
@@ -149,8 +149,8 @@ impl Sweep {
             let is_tended = |worker: Name| is_alive(&worker) && !core.is_own_name(&worker);
             let is_known = core.turns.lists.iter().any(|list| list.stamp.key() == entry.key());
             if !is_known && !worker_of(name).is_some_and(is_tended) {
-                let turns = Turn::decode_all(entry.value()).unwrap_or_default();
-                core.turns.lists.push_back(TurnList { stamp: entry.stamp().clone(), turns });
+                let notices = Notice::decode_all(entry.value()).unwrap_or_default();
+                core.turns.lists.push_back(TurnList { stamp: entry.stamp().clone(), notices });
             }
         }
         if let Some(last) = interrupted.entries().last() {

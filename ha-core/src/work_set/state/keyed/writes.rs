@@ -8,7 +8,7 @@ use crate::defects::{Bug, planted};
 use crate::names::Name;
 use crate::spi::{Entry, Listing, Naming, Operation, Page, Stamp, Txn};
 use crate::work_set::layout::Layout;
-use crate::work_set::queues::{InQueue, PAGE, Parked, Place, Queues, Tail, Turn};
+use crate::work_set::queues::{InQueue, Notice, PAGE, Parked, Place, Queues, Tail, Turn};
 
 /// The tails that a part has read before it adds items, by key. A key without a queue has `None`.
 ///
@@ -42,8 +42,11 @@ pub(crate) struct QueueWrites {
     tails: BTreeMap<Name, (Option<Stamp>, Tail)>,
     /// The pages that have filled up, with their keys.
     pages: Vec<(Name, Tail)>,
-    parked: Vec<Parked>,
-    turns: Vec<Turn>,
+    /// Each with the name of its entry.
+    parked: Vec<(Name, Parked)>,
+    notices: Vec<Notice>,
+    /// The sum of their weights.
+    weight: usize,
     bytes: usize,
 }
 
@@ -58,12 +61,17 @@ impl QueueWrites {
 
     /// The number of operations.
     pub(crate) fn steps(&self) -> usize {
-        self.tails.len() + self.pages.len() + self.parked.len() + usize::from(!self.turns.is_empty())
+        self.tails.len() + self.pages.len() + self.parked.len() + usize::from(!self.notices.is_empty())
     }
 
     /// The size of the tails that are written again.
     pub(crate) fn bytes(&self) -> usize {
         self.bytes
+    }
+
+    /// A measure for the size of the new list of notices.
+    pub(crate) fn weight(&self) -> usize {
+        self.weight
     }
 
     pub(crate) fn has_parked(&self) -> bool {
@@ -79,19 +87,28 @@ impl QueueWrites {
             (entry.map(|entry| entry.stamp().clone()), tail)
         });
         let position = tail.end();
+        let had_room = std::mem::take(&mut tail.has_room);
         tail.ids.push(id.clone());
         if tail.end().is_multiple_of(PAGE) {
-            let next = Tail { start: tail.end(), ids: Vec::new() };
+            let next = Tail::empty(tail.end());
             self.pages.push((key.clone(), std::mem::replace(tail, next)));
         }
+        if had_room && !planted(Bug::RoomUnnoticed) {
+            self.file(Notice::Review(key.clone()));
+        }
         let is_first = position == 0 || (planted(Bug::QueueJumped) && position == 2);
-        let place = if is_first { Place::First(0) } else { Place::Waiting(position) };
+        let place = if is_first { Place::FIRST } else { Place::Waiting(position) };
         InQueue { key: key.clone(), place }
     }
 
     /// Lets the next item of the key have the turn.
     pub(crate) fn pass(&mut self, turn: Turn) {
-        self.turns.push(turn);
+        self.file(Notice::Ended(turn));
+    }
+
+    pub(crate) fn file(&mut self, notice: Notice) {
+        self.weight += notice.weight();
+        self.notices.push(notice);
     }
 
     /// Keeps the turn for the dead letter `id`.
@@ -99,19 +116,21 @@ impl QueueWrites {
         if planted(Bug::DeadLetterPassesTurn) {
             return self.pass(turn);
         }
-        self.parked.push(Parked { turn, id: id.clone(), list: None, at: None });
+        self.parked.push((id.clone(), Parked { turn, id: id.clone(), list: None, at: None }));
     }
 
     /// Keeps the turn until the claim that has taken `id` from `list` is given up.
-    pub(crate) fn interrupt(&mut self, turn: Turn, id: &Name, list: &Name, now: u64) {
+    pub(crate) fn interrupt(&mut self, queue: &InQueue, id: &Name, list: &Name, now: u64) {
+        let Some(turn) = queue.next_turn() else { return };
         if planted(Bug::CancellationPassesTurn) {
             return self.pass(turn);
         }
-        self.parked.push(Parked { turn, id: id.clone(), list: Some(list.clone()), at: Some(now) });
+        let parked = Parked { turn, id: id.clone(), list: Some(list.clone()), at: Some(now) };
+        self.parked.push((queue.interrupted_name(), parked));
     }
 
-    /// Adds the operations to `txn`, except for the list of the turns, which it returns.
-    pub(crate) fn finish(self, txn: &mut Txn, queues: &Queues) -> Vec<Turn> {
+    /// Adds the operations to `txn`, except for the list of the notices, which it returns.
+    pub(crate) fn finish(self, txn: &mut Txn, queues: &Queues) -> Vec<Notice> {
         let create =
             |key, value: Bytes| Operation::Create { key, value, owned: false, naming: Naming::Reusable };
         for (key, (stamp, tail)) in self.tails {
@@ -123,13 +142,10 @@ impl QueueWrites {
         for (key, page) in self.pages {
             txn.push(create(queues.page(&key, page.start), page.encode()));
         }
-        for parked in self.parked {
-            let key = match parked.list {
-                Some(_) => queues.interrupted.key(parked.turn.key.clone()),
-                None => queues.blocked.key(parked.id.clone()),
-            };
-            txn.push(create(key, parked.encode()));
+        for (name, parked) in self.parked {
+            let collection = if parked.list.is_some() { &queues.interrupted } else { &queues.blocked };
+            txn.push(create(collection.key(name), parked.encode()));
         }
-        self.turns
+        self.notices
     }
 }

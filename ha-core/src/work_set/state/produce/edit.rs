@@ -31,7 +31,7 @@ use crate::work_set::layout::Layout;
 use crate::work_set::lists::{Cancellations, List};
 use crate::work_set::options::Retention;
 use crate::work_set::queues::InQueue;
-use crate::work_set::record::{Counted, Record, Stage};
+use crate::work_set::record::{Counted, Record, Stage, Times};
 use crate::work_set::settings::has_no_keys;
 use crate::work_set::state::claim::claimer::Claimer;
 use crate::work_set::state::keyed::writes::Tails;
@@ -104,7 +104,9 @@ impl Edit {
             (Self::Redrive | Self::RedriveSelected(_), Counted::Dead) => {
                 let queue = record.key().cloned().map(InQueue::new);
                 let history = record.history.clone();
-                anew(Record { queue, history, ..Record::ready(record.priority, 0, record.payload.clone()) })
+                let times = Times { added: now, started: 0 };
+                let ready = Record::ready(record.priority, 0, record.payload.clone());
+                anew(Record { queue, history, times, ..ready })
             }
             (Self::Remove | Self::RemoveSelected(_) | Self::RemoveDoneBy(_), _)
             | (Self::RemoveDone, Counted::Done) => Change::Delete,

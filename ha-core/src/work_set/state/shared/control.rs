@@ -9,7 +9,9 @@ use crate::log;
 use crate::names::Key;
 use crate::spi::{Entry, Stamp, WatchEvent, WatchTarget};
 use crate::view::View;
-use crate::work_set::settings::{Settings, has_keys};
+use crate::work_set::fields::Fields;
+use crate::work_set::key_limits::KeyLimits;
+use crate::work_set::settings::Settings;
 use crate::work_set::state::{CONTROL_WATCH, Outputs};
 
 #[derive(Debug)]
@@ -22,6 +24,9 @@ pub(crate) struct Control {
     stamp: Option<Stamp>,
     /// Whether that entry enables keys. It may be unreadable otherwise.
     has_keys: bool,
+    key_limits: KeyLimits,
+    /// See [`Fields::GENERATION`].
+    generation: u64,
 }
 
 impl Control {
@@ -34,6 +39,8 @@ impl Control {
             settings: Settings::default(),
             stamp: None,
             has_keys: false,
+            key_limits: KeyLimits::default(),
+            generation: 0,
         }
     }
 
@@ -43,6 +50,14 @@ impl Control {
 
     pub(crate) fn has_keys(&self) -> bool {
         self.has_keys
+    }
+
+    pub(crate) fn key_limits(&self) -> &KeyLimits {
+        &self.key_limits
+    }
+
+    pub(crate) fn generation(&self) -> u64 {
+        self.generation
     }
 
     /// The state of the entry that the settings are from.
@@ -70,7 +85,16 @@ impl Control {
 
     pub(crate) fn on_session_down(&mut self) {
         // The settings stay in force until the next watch shows others.
-        let Self { view, is_watched, key: _, settings: _, stamp: _, has_keys: _ } = self;
+        let Self {
+            view,
+            is_watched,
+            key: _,
+            settings: _,
+            stamp: _,
+            has_keys: _,
+            key_limits: _,
+            generation: _,
+        } = self;
         *is_watched = false;
         view.reset();
     }
@@ -106,7 +130,10 @@ impl Control {
             return false;
         }
         self.stamp = entry.map(|entry| entry.stamp().clone());
-        self.has_keys = has_keys(entry);
+        let fields = entry.and_then(|entry| Fields::decode(entry).ok()).unwrap_or_default();
+        self.has_keys = fields.has_keys();
+        self.key_limits = KeyLimits::of(&fields).unwrap_or_default();
+        self.generation = fields.generation();
         self.settings = entry.map_or(Ok(Settings::default()), Settings::decode).unwrap_or_else(|error| {
             // They may have had a limit.
             log::error!(%error, "a work-set stands still");

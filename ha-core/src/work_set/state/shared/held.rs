@@ -33,7 +33,7 @@ use crate::names::{Collection, Key, Name};
 use crate::session::LossReason;
 use crate::spi::{Conflict, Stamp};
 use crate::time::Instant;
-use crate::work_set::lists::{has_kept, worker_of};
+use crate::work_set::lists::{has_kept, tolerance_of, worker_of};
 use crate::work_set::options::Policy;
 use crate::work_set::record::{Record, Stage};
 use crate::work_set::state::{Attempts, Delivery, NewClaim, Outputs};
@@ -81,6 +81,8 @@ pub(crate) struct Held {
     pub(crate) stored_claims: u32,
     /// The name of its claim list.
     pub(crate) list: Name,
+    /// The worker entry that carries the claim, if its list is from an earlier session.
+    pub(crate) heir: Option<Stamp>,
     /// The revision of the commit that made the claim.
     pub(crate) token: u64,
     pub(crate) deadline: Option<Instant>,
@@ -89,7 +91,7 @@ pub(crate) struct Held {
     /// Whether the item has a key, and its holder may still work on it.
     pub(crate) is_in_use: bool,
     pub(crate) activity: Activity,
-    /// Whether an editor waits for this process to give the item back.
+    /// Whether this process has to give the item back: for an editor, or for the limit of its key.
     pub(crate) is_recalled: bool,
 }
 
@@ -111,6 +113,7 @@ impl Held {
             stamp,
             stored_claims: record.claims.saturating_sub(u32::from(!record.is_kept())),
             list: list.key().name().clone(),
+            heir: None,
             token: list.created().as_u64(),
             deadline: None,
             policy,
@@ -119,6 +122,16 @@ impl Held {
             is_recalled: false,
             record,
         }
+    }
+
+    /// The worker that holds the claim.
+    pub(crate) fn worker(&self) -> Option<Name> {
+        self.heir.as_ref().map(|heir| heir.key().name().clone()).or_else(|| worker_of(&self.list))
+    }
+
+    /// Whether the claim outlasts its session.
+    pub(crate) fn has_tolerance(&self) -> bool {
+        tolerance_of(&self.list).is_some()
     }
 
     /// Notes that a verdict has arrived. Returns whether the claim was running.
@@ -241,6 +254,12 @@ impl Holdings {
     pub(crate) fn add(&mut self, held: Held, now: Instant) -> u64 {
         self.last_number += 1;
         let claim = self.last_number + if held.record.is_kept() { FIRST_KEPT } else { 0 };
+        self.put(claim, held, now);
+        claim
+    }
+
+    /// Adds a claim that has its number.
+    pub(crate) fn put(&mut self, claim: u64, held: Held, now: Instant) {
         if held.record.is_suspect() {
             let is_last = held.record.abandons.saturating_add(1) >= held.policy.retry.max_abandons;
             self.trial = Some(Trial { claim, until: now + if is_last { LAST_TRIAL } else { TRIAL } });
@@ -249,7 +268,6 @@ impl Holdings {
             self.wake_by(deadline);
         }
         self.insert(claim, held);
-        claim
     }
 
     pub(crate) fn insert(&mut self, claim: u64, held: Held) {
@@ -361,8 +379,10 @@ impl Holdings {
         if !self.lists.keys().filter_map(worker_of).any(&mut is_missing) {
             return;
         }
-        let is_lost =
-            |held: &Held| revision >= held.token && worker_of(&held.list).is_some_and(&mut is_missing);
+        let is_lost = |held: &Held| {
+            let since = held.heir.as_ref().map_or(held.token, |heir| heir.created().as_u64());
+            revision >= since && held.worker().is_some_and(&mut is_missing)
+        };
         for claim in self.numbers_where(is_lost) {
             if let Some(held) = self.remove(claim) {
                 // There may be no other worker to rescue the item.
@@ -466,10 +486,11 @@ impl Holdings {
         Some((held.id.clone(), due))
     }
 
-    /// Has a kept item given back: at once, or at the end of the poll that runs.
+    /// Has a kept item given back: at once, or at the end of the poll that runs. Another item is not kept.
     pub(crate) fn recall(&mut self, claim: u64) {
-        if let Some(held) = self.get_kept_mut(claim) {
-            held.is_recalled = true;
+        let Some(held) = self.claims.get_mut(&claim) else { return };
+        held.is_recalled = true;
+        if claim >= FIRST_KEPT {
             self.recalled.push(claim);
         }
     }
@@ -482,6 +503,10 @@ impl Holdings {
 
     pub(crate) fn list(&self, name: &Name) -> Option<&ClaimList> {
         self.lists.get(name)
+    }
+
+    pub(crate) fn list_names(&self) -> impl Iterator<Item = &Name> {
+        self.lists.keys()
     }
 
     pub(crate) fn list_mut(&mut self, name: &Name) -> Option<&mut ClaimList> {
@@ -568,7 +593,7 @@ impl Holdings {
 
     // Suspects ------------------------------------------------------------------------------------
 
-    /// Whether the next claim may include a suspect.
+    /// Whether no suspect keeps others out.
     pub(crate) fn admits_suspect(&self) -> bool {
         self.trial.is_none()
     }
@@ -579,6 +604,6 @@ impl Holdings {
     }
 }
 
-fn lost(claim: u64, reason: LossReason) -> Output<Delivery> {
+pub(crate) fn lost(claim: u64, reason: LossReason) -> Output<Delivery> {
     Output::Deliver(Delivery::Lost { claim, reason })
 }

@@ -6,24 +6,30 @@
 //! | [`held`] | the claims of this process |
 //! | [`fitness`] | whether this process fails so much that the others should go first |
 //! | [`control`] | the stored settings |
-//! | [`outlived`] | the sessions that ended in outages, and not by deaths |
+//! | [`crashes`], [`outlived`] | the sessions that ended by deaths, and those that ended in outages |
+//! | [`lost_claims`] | the wait after a rollback, if claims outlast their sessions |
 //! | [`txn`] | builds a transaction from the changes of items |
 //! | [`known`], [`successors`] | finds ids that are taken; the items that a completion adds |
 
 pub(super) mod control;
+pub(super) mod crashes;
 pub(super) mod fitness;
 pub(super) mod held;
 pub(super) mod known;
+pub(super) mod lost_claims;
 pub(super) mod outlived;
 pub(super) mod successors;
 pub(super) mod txn;
 pub(super) mod workers;
 
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use control::Control;
+use crashes::Crash;
 use fitness::Fitness;
-use held::Holdings;
+use held::{Held, Holdings};
+use lost_claims::LostClaims;
 use outlived::Outlived;
 use txn::{Draft, Limits, read_settings};
 use workers::{Joining, OwnWrites, Workers};
@@ -31,17 +37,20 @@ use workers::{Joining, OwnWrites, Workers};
 use super::keyed::reserve::Reserver;
 use super::keyed::turns::Turns;
 use super::{Outputs, Purpose, Reset, claim};
+use crate::defects::{Bug, planted};
 use crate::engine::{Context, Pending, SessionState, invariant};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::names::Name;
 use crate::session::commands::Restraint;
-use crate::session::{LossReason, Outage};
+use crate::session::{LossReason, Outage, Shared};
 use crate::spi::{Capabilities, Committed, Conflict, Entry, Listing, Txn, WatchEvent};
 use crate::time::Instant;
 use crate::visible::Visible;
 use crate::work_set::layout::Layout;
+use crate::work_set::lists::Origin;
 use crate::work_set::options::{Policy, Retention};
+use crate::work_set::queues::InQueue;
 use crate::work_set::record::Record;
 use crate::work_set::settings::has_keys;
 
@@ -49,12 +58,32 @@ use crate::work_set::settings::has_keys;
 /// [`Retry::wait`](crate::work_set::Retry::wait).
 const REQUEST_BACK_OFF: Duration = Duration::from_millis(100);
 
+/// How many of its own former sessions a process remembers.
+const FORMER_SESSIONS: usize = 32;
+
+/// What this process knows of itself from its start.
+#[derive(Debug)]
+pub(crate) struct Process {
+    pub(crate) node: Name,
+    pub(crate) origin: Origin,
+    /// The session that had the name of the node before, if its process is proven dead.
+    pub(crate) dead_predecessor: Option<Name>,
+}
+
+impl Process {
+    pub(crate) fn of(shared: &Shared) -> Self {
+        let node = shared.identity().node.clone();
+        let origin = crashes::origin(node.as_str(), std::process::id(), shared.runtime().wall_clock());
+        let dead_predecessor = shared.dead_predecessor().map(|session| Name::internal(session.as_str()));
+        Self { node, origin, dead_predecessor }
+    }
+}
+
 /// The state that all parts share.
 #[derive(Debug)]
 pub(crate) struct Core {
     pub(super) name: Name,
-    /// The node of this process.
-    pub(super) node: Name,
+    pub(super) process: Process,
     pub(super) layout: Layout,
     pub(super) limits: Limits,
     pub(super) session: SessionState,
@@ -74,6 +103,11 @@ pub(crate) struct Core {
     /// The latest outage that this node has had.
     pub(super) outage: Option<Outage>,
     pub(super) outlived: Outlived,
+    /// The latest sessions of this process that have ended, in any way.
+    former_sessions: VecDeque<Name>,
+    /// The claim lists with a tolerance that still have claims of those sessions.
+    pub(super) former_lists: BTreeSet<Name>,
+    pub(super) lost_claims: LostClaims,
     /// How many items the runners of this process may keep together.
     pub(super) keeps_most: u64,
     pub(super) turns: Turns,
@@ -83,15 +117,18 @@ pub(crate) struct Core {
 }
 
 impl Core {
-    pub(super) fn new(name: Name, node: Name, capabilities: &Capabilities) -> Self {
+    pub(super) fn new(name: Name, process: Process, capabilities: &Capabilities) -> Self {
         let layout = Layout::new(&name);
         Self {
             workers: Workers::new(layout.workers.clone()),
             control: Control::new(layout.settings.clone()),
             outlived: Outlived::new(layout.outlived.clone()),
             outage: None,
+            former_sessions: VecDeque::new(),
+            former_lists: BTreeSet::new(),
+            lost_claims: LostClaims::default(),
             name,
-            node,
+            process,
             layout,
             limits: Limits::of(capabilities),
             session: SessionState::default(),
@@ -124,15 +161,18 @@ impl Core {
             restraint: _,
             is_drained: _,
             is_finishing: _,
+            lost_claims: _,
             // These describe the process and its handles.
             name: _,
-            node: _,
+            process: _,
             limits: _,
             policy: _,
             keeps_most: _,
             fitness: _,
             outage: _,
             outlived: _,
+            former_sessions: _,
+            former_lists: _,
             // It only causes a further read.
             has_undated: _,
         } = self;
@@ -170,10 +210,53 @@ impl Core {
     }
 
     pub(super) fn next_wake(&self) -> Option<Instant> {
-        [self.held.next_wake(), self.fitness.next_wake(), self.session.retry_at(), self.session.hold_until()]
-            .into_iter()
-            .flatten()
-            .min()
+        let of_session = [self.session.retry_at(), self.session.hold_until(), self.lost_claims.until()];
+        of_session.into_iter().chain([self.held.next_wake(), self.fitness.next_wake()]).flatten().min()
+    }
+
+    /// Ends the hold, the back-off and the wait for lost claims if their time has come.
+    pub(super) fn expire_timers(&mut self, now: Instant) {
+        self.lost_claims.tick(&self.control, self.session.hold_until(), &self.name, now);
+        self.session.expire_timers(now);
+    }
+
+    /// Whether neither an operator nor a rollback keeps this process from claiming.
+    pub(super) fn may_claim(&self) -> bool {
+        self.restraint == Restraint::Free && !self.session.is_on_hold() && self.lost_claims.until().is_none()
+    }
+
+    /// Whether the next claim may include a suspect.
+    pub(super) fn admits_suspect(&self) -> bool {
+        self.held.admits_suspect() && !self.fitness.leaves_suspects()
+    }
+
+    /// Whether the limit of the item's key lets it start.
+    pub(super) fn is_within_key_limit(&self, record: &Record) -> bool {
+        let is_within = |queue: &InQueue| queue.others() < self.control.key_limits().of_key(&queue.key);
+        record.queue.as_ref().is_none_or(is_within) || planted(Bug::LowerKeyLimitMissed)
+    }
+
+    /// Lets the next items of a key get their turns, if it may run more than the item of `claim`.
+    pub(super) fn on_started(&mut self, claim: u64) {
+        let has_room =
+            |held: &&Held| held.record.key().is_some_and(|key| self.control.key_limits().of_key(key) > 1);
+        if let Some(held) = self.held.get(claim).filter(has_room) {
+            self.turns.on_started(held);
+        }
+    }
+
+    /// Applies the limits of keys to all claims of this process again.
+    pub(super) fn review_key_limits(&mut self) {
+        if !self.control.key_limits().are_used() {
+            return;
+        }
+        for claim in self.held.numbers_where(|held| held.record.key().is_some()) {
+            if self.held.get(claim).is_some_and(|held| self.is_within_key_limit(&held.record)) {
+                self.on_started(claim);
+            } else {
+                self.held.recall(claim);
+            }
+        }
     }
 
     /// Whether this process has no claim, no handler that is stopping, and no request to wait for.
@@ -218,18 +301,49 @@ impl Core {
         }
     }
 
-    /// Notes the session, if an outage ends it. A process that gives its session up by choice, as after
+    /// Notes the session, and whether an outage ends it. A process that gives its session up by choice, as after
     /// a missed heartbeat, has had none.
     pub(super) fn before_session_ends(&mut self, now: Instant) {
+        let Some(session) = self.session.id().map(|id| Name::internal(id.as_str())) else { return };
+        self.former_sessions.push_front(session.clone());
+        self.former_sessions.truncate(FORMER_SESSIONS);
         if self.is_shutting_down() || self.outage.is_none_or(|outage| outage.others_return_by() < now) {
             return;
         }
-        let Some(session) = self.session.id().map(|id| Name::internal(id.as_str())) else { return };
         self.outlived.add_own(session.clone());
         // Such a request may have claimed items that this process will never know.
         if self.under_way().is_some_and(Purpose::claims) {
             self.outlived.tell(&session);
         }
+    }
+
+    /// Whether this process knows that no handler of `session` runs, apart from those of its former lists.
+    pub(super) fn knows_end_of(&self, session: &str) -> bool {
+        self.former_sessions.iter().chain(&self.process.dead_predecessor).any(|it| it.as_str() == session)
+    }
+
+    /// Applies an event of the watch on `control`. Returns whether the settings have changed.
+    pub(super) fn on_control_changed(&mut self, event: WatchEvent, context: &Context<'_>) -> bool {
+        if let Some(lineage) = event.lineage() {
+            self.lost_claims.note_generation(lineage.generation());
+        }
+        let was_known = self.control.is_known();
+        let has_changed = self.control.apply(event);
+        if !self.control.is_known() {
+            return false;
+        }
+        let mut crashes = Crash::all_in(self.control.get(&self.layout.crashes));
+        crashes.retain(|crash| {
+            crash.precedes(self.process.origin) && !self.has_outlived(crash.session.as_str())
+        });
+        self.fitness.on_crashes_read(crashes, &self.name, context);
+        if has_changed {
+            self.on_settings_changed();
+        } else if !was_known {
+            // A rollback may have lost what the claims have caused.
+            self.review_key_limits();
+        }
+        has_changed
     }
 
     pub(super) fn has_outlived(&self, session: &str) -> bool {
@@ -274,6 +388,7 @@ impl Core {
     /// Blocked turns may be free now. If keys were enabled, the process joins again.
     pub(super) fn on_settings_changed(&mut self) {
         self.turns.request_sweep();
+        self.review_key_limits();
         if self.control.has_keys() != self.layout.has_keys() {
             self.workers.rejoin();
         }

@@ -22,7 +22,7 @@ use crate::work_set::lists::{
     suspects_name, turns_name,
 };
 use crate::work_set::options::Retention;
-use crate::work_set::queues::{InQueue, Place, Turn};
+use crate::work_set::queues::{InQueue, Notice, Place, Turn};
 use crate::work_set::record::{Counted, Letter, Record, Stage, Tally, Worker};
 use crate::work_set::state::keyed::writes::{QueueWrites, Tails};
 
@@ -207,6 +207,7 @@ impl<'a> Draft<'a> {
             Stage::Dead { .. } => 1,
         };
         let has_room = self.done.ids.len() < self.limits.batch
+            && self.queues.weight() <= Limits::LARGE_BATCH
             && self.kept.as_ref().is_none_or(|(part, _)| part.ids.len() < self.limits.items)
             && listed.is_none_or(|(_, list)| list.ids.len() < self.limits.items);
         // An item with a key may write a tail and a page, or move its turn.
@@ -286,15 +287,15 @@ impl<'a> Draft<'a> {
     /// if it is claimed.
     pub(crate) fn leave_queue(&mut self, id: &Name, queue: &InQueue, claimed_from: Option<&Name>) {
         match (queue.next_turn(), claimed_from) {
-            (Some(turn), Some(list)) => self.queues.interrupt(turn, id, list, self.moment.now),
+            (_, Some(list)) => self.queues.interrupt(queue, id, list, self.moment.now),
             (Some(turn), None) => self.queues.pass(turn),
-            (None, _) => {}
+            (None, None) => {}
         }
     }
 
-    /// Files a turn in the new list of turns.
-    pub(crate) fn pass_turn(&mut self, turn: Turn) {
-        self.queues.pass(turn);
+    /// Adds a notice to the new list of turns.
+    pub(crate) fn notify(&mut self, notice: Notice) {
+        self.queues.file(notice);
     }
 
     // Lists and other entries ---------------------------------------------------------------------
@@ -427,9 +428,9 @@ impl<'a> Draft<'a> {
 
     fn finish_kept(&mut self) -> Option<usize> {
         let (part, max_abandons) = self.kept.take()?;
-        let terms = Terms { max_abandons, is_prefetched: !planted(Bug::KeptItemCharged) };
+        let terms = Terms { max_abandons, is_prefetched: !planted(Bug::KeptItemCharged), ..Terms::default() };
         let name = kept_name(&claims_name(&self.me.name, self.number(), terms));
-        Some(self.create_claim_list(name, &Bundle { parts: vec![part] }))
+        Some(self.create_claim_list(name, &Bundle::of(vec![part])))
     }
 
     fn finish_queues(&mut self, writes: &mut OwnWrites) {
@@ -438,7 +439,7 @@ impl<'a> Draft<'a> {
         let turns = std::mem::take(&mut self.queues).finish(&mut self.txn, queues);
         if !turns.is_empty() {
             let key = queues.turns.key(turns_name(&self.me.name, self.number()));
-            let value = Turn::encode_all(&turns);
+            let value = Notice::encode_all(&turns);
             writes.turns = Some((self.txn.operations().len(), turns));
             self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
         }
@@ -464,8 +465,15 @@ impl<'a> Draft<'a> {
         let Some(queue) = &record.queue else {
             return record.encode(self.file(id, record, position, from).as_ref());
         };
-        let queue =
-            if queue.place == Place::New { self.queues.append(&queue.key, id) } else { queue.clone() };
+        let queue = match queue.place {
+            Place::New => self.queues.append(&queue.key, id),
+            Place::Withdrawn(position) => {
+                let turn = Turn { key: queue.key.clone(), position: position.saturating_add(1) };
+                self.queues.file(Notice::Withdrawn { turn, id: id.clone() });
+                InQueue { key: queue.key.clone(), place: Place::Waiting(position) }
+            }
+            Place::Waiting(_) | Place::Admitted { .. } => queue.clone(),
+        };
         match (queue.next_turn(), &record.stage) {
             (Some(turn), Stage::Done { .. }) => self.queues.pass(turn),
             (Some(turn), Stage::Dead { .. }) => self.queues.block(turn, id),

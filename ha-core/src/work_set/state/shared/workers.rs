@@ -12,8 +12,8 @@ use crate::spi::{
     Change, Committed, Conflict, Entry, Naming, SessionId, Stamp, Txn, WatchEvent, WatchTarget,
 };
 use crate::view::View;
-use crate::work_set::queues::Turn;
-use crate::work_set::record::{Condition, Keeping, Tally, Worker};
+use crate::work_set::queues::Notice;
+use crate::work_set::record::{Keeping, Tally, Worker};
 use crate::work_set::state::{Outputs, WORKERS_WATCH};
 
 #[derive(Debug)]
@@ -54,7 +54,7 @@ pub(crate) struct Joining {
 pub(crate) struct OwnWrites {
     pub(crate) tally: Option<(usize, Tally)>,
     pub(crate) worker: Option<(usize, Worker)>,
-    pub(crate) turns: Option<(usize, Vec<Turn>)>,
+    pub(crate) turns: Option<(usize, Vec<Notice>)>,
     /// The index of the operation that creates a list of kept items.
     pub(crate) kept: Option<usize>,
     /// Whether the transaction blocks or interrupts a turn.
@@ -243,16 +243,12 @@ impl Workers {
 
     /// The workers that may keep items.
     pub(crate) fn keepers(&self) -> impl Iterator<Item = (&Name, Keeping)> {
-        let workers =
-            self.view.entries().filter_map(|it| Some((it.key().name(), Worker::decode(it.value())?)));
-        workers.map(|(name, worker)| (name, worker.keeping)).filter(|(_, keeping)| keeping.most > 0)
+        self.all().map(|(name, worker)| (name, worker.keeping)).filter(|(_, keeping)| keeping.most > 0)
     }
 
-    /// The workers that announce a condition.
-    pub(crate) fn conditions(&self) -> impl Iterator<Item = (&Name, Condition)> {
-        let workers =
-            self.view.entries().filter_map(|it| Some((it.key().name(), Worker::decode(it.value())?)));
-        workers.map(|(name, worker)| (name, worker.condition)).filter(|(_, it)| *it != Condition::Unstated)
+    /// What each worker announces.
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&Name, Worker)> {
+        self.view.entries().filter_map(|it| Some((it.key().name(), Worker::decode(it.value())?)))
     }
 
     /// The first time after `now` that a worker has announced, in milliseconds.

@@ -9,15 +9,16 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Delivery, Edit, Ending, Request, State, Verdict, Want};
+use super::{Delivery, Edit, Ending, Process, Request, State, Verdict, Want};
 use crate::names::Name;
 use crate::spi::{Capabilities, Entry, Scope, Stamp, Txn};
 use crate::testing::model_test::{Faults, News, Play, Random, Scene, World};
 use crate::time::Instant;
 use crate::work_set::Settled;
+use crate::work_set::lists::Origin;
 use crate::work_set::options::Policy;
 use crate::work_set::record::Record;
-use crate::work_set::state::Successors;
+use crate::work_set::state::Completion;
 
 /// A number that no caller has.
 const NO_CALLER: u64 = u64::MAX;
@@ -55,7 +56,9 @@ fn settle(claim: u64, caller: Option<u64>, verdict: Verdict) -> Request {
 impl Play for State {
     fn create(_: usize) -> Self {
         let name = Name::parse("w").unwrap();
-        Self::new(name, Name::internal("node"), &Capabilities::new("model", Scope::Threads))
+        let process =
+            Process { node: Name::internal("node"), origin: Origin::default(), dead_predecessor: None };
+        Self::new(name, process, &Capabilities::new("model", Scope::Threads))
     }
 
     fn want(caller: u64, _: &mut Random, _: Instant) -> Request {
@@ -78,14 +81,7 @@ impl Play for State {
     fn meddle(caller: u64, random: &mut Random) -> Option<(Request, bool)> {
         Some(match random.below(8) {
             0 => (Request::Edit { caller, ids: vec![item()], edit: Edit::Redrive }, true),
-            1 => (
-                settle(
-                    NO_CALLER - caller,
-                    Some(caller),
-                    Verdict::Complete(Bytes::new(), Successors::default()),
-                ),
-                true,
-            ),
+            1 => (settle(NO_CALLER - caller, Some(caller), Verdict::Complete(Completion::default())), true),
             2 => (Request::Claim(Want { caller, limit: 1, waits: false, policy: policy() }), false),
             _ => (add(caller), true),
         })
@@ -120,7 +116,7 @@ impl Play for State {
             Delivery::Deadline { .. } => News::Nothing,
             Delivery::Lost { claim, .. } => News::Ended { grant: claim },
             Delivery::Due { .. } => panic!("these tests keep no items"),
-            Delivery::ReadClock => panic!("these tests set no rate limit"),
+            Delivery::Resumed { .. } | Delivery::ReadClock => panic!("these tests set no rate limit"),
         }
     }
 }
@@ -177,7 +173,7 @@ fn what_was_asked_before_the_store_went_back_does_not_end_the_search_for_own_cla
     // requested.
     let grant = scene.grant(0);
     scene.processes[0].held.clear();
-    scene.call(0, 2, settle(grant, Some(2), Verdict::Complete(Bytes::new(), Successors::default())));
+    scene.call(0, 2, settle(grant, Some(2), Verdict::Complete(Completion::default())));
     for _ in 0..2 {
         scene.execute(0, 0);
         scene.answer(0, 0);
@@ -210,7 +206,7 @@ fn claim_both(scene: &mut Scene<State>) -> (u64, u64) {
 }
 
 fn complete(caller: u64, claim: u64, id: Name) -> Request {
-    let verdict = Verdict::Complete(Bytes::new(), Successors::default());
+    let verdict = Verdict::Complete(Completion::default());
     Request::Settle { caller: Some(caller), policy: policy(), endings: vec![Ending::new(claim, id, verdict)] }
 }
 

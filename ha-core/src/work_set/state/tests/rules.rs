@@ -11,7 +11,7 @@ use crate::names::{Collection, Name};
 use crate::spi::{Entry, Txn};
 use crate::testing::model_test::Scene;
 use crate::work_set::record::{Record, Stage};
-use crate::work_set::state::Successors;
+use crate::work_set::state::Completion;
 
 /// Two processes, of which the first has claimed the item.
 fn claimed() -> Scene<State> {
@@ -36,7 +36,11 @@ fn begin_anew(scene: &mut Scene<State>) {
 }
 
 fn complete(claim: u64, caller: u64) -> Request {
-    settle(claim, Some(caller), Verdict::Complete(Bytes::from_static(b"1"), Successors::default()))
+    settle(
+        claim,
+        Some(caller),
+        Verdict::Complete(Completion { result: Bytes::from_static(b"1"), ..Completion::default() }),
+    )
 }
 
 fn answer(scene: &Scene<State>, caller: u64) -> Option<ErrorKind> {

@@ -10,7 +10,7 @@ use std::time::Duration;
 use crate::engine::Context;
 use crate::spi::{Committed, Listing, Page, Stamp, Txn};
 use crate::time::Instant;
-use crate::work_set::queues::{Parked, Queues};
+use crate::work_set::queues::{Notice, Parked, Queues};
 use crate::work_set::record::{Counted, Stage};
 use crate::work_set::state::claim::affinity::Affinity;
 use crate::work_set::state::shared::txn::{found_items, millis, read_items};
@@ -129,7 +129,9 @@ impl DeadRetention {
             draft.delete(letter);
             if let Some(entry) = blocked.get(at).and_then(|listing| listing.entries().first()) {
                 draft.delete(entry.stamp());
-                Parked::decode(entry.value()).into_iter().for_each(|parked| draft.pass_turn(parked.turn));
+                Parked::decode(entry.value())
+                    .into_iter()
+                    .for_each(|parked| draft.notify(Notice::Ended(parked.turn)));
             }
         }
         if draft.is_empty() {

@@ -2,7 +2,7 @@
 //!
 //! | file | its job |
 //! |---|---|
-//! | [`rescue`] | takes back the items of dead workers |
+//! | [`rescue`], [`vigil`] | take back the items of dead workers; wait for those that may return |
 //! | [`reconcile`] | checks the own claims after a rollback |
 //! | [`retention`], [`dead_retention`] | delete done items and dead letters in the end |
 //! | [`dead_letters`] | deletes the dead letters of items that are not dead |
@@ -12,12 +12,14 @@ mod dead_retention;
 mod reconcile;
 mod rescue;
 pub(super) mod retention;
+mod vigil;
 
 use dead_letters::OrphanLetters;
 use dead_retention::DeadRetention;
 use reconcile::Recheck;
 use rescue::Rescuer;
 use retention::Cleaner;
+use vigil::Vigil;
 
 use super::claim::Claiming;
 use super::claim::claimer::Claimer;
@@ -45,6 +47,8 @@ pub(super) enum Task {
     Rescue,
     Reconcile,
     TellOutlived,
+    /// Records that the claims which a rollback has lost are over.
+    RecordWait,
     /// Like `DeleteDone`, while the store is full.
     MakeRoom,
     DeleteDone,
@@ -57,6 +61,7 @@ pub(crate) enum Step {
     Rescue(rescue::Step),
     Reconcile(reconcile::Step),
     Outlived(outlived::Step),
+    RecordWait,
     Done(retention::Step),
     Dead(dead_retention::Step),
     Orphan(dead_letters::Step),
@@ -74,6 +79,10 @@ impl Upkeep {
         }
     }
 
+    pub(super) fn on_rollback_without_session(&mut self) {
+        self.rescuer.vigil = Vigil::default();
+    }
+
     /// A worker has left, or may have.
     pub(super) fn on_departure(&mut self) {
         self.rescuer.on_departure();
@@ -88,6 +97,9 @@ impl Upkeep {
     pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
         self.head_start_ends = core.outage.map(Outage::others_return_by).filter(|end| now < *end);
         core.outlived.tick(now);
+        if self.rescuer.vigil.tick(now) {
+            self.rescuer.restart();
+        }
         self.dead_retention.tick(core, now);
         self.rescuer.notice_doubts(&mut core.held);
     }
@@ -104,9 +116,13 @@ impl Upkeep {
             Task::Rescue => {
                 // A worker that is asleep leaves dead workers to the dispatchers, until it is woken.
                 let waits = claiming.is_asleep(core) || self.head_start_ends.is_some();
-                wrap(self.rescuer.next_request(core, waits), Step::Rescue)
+                wrap(self.rescuer.next_request(core, waits, context.now), Step::Rescue)
             }
             Task::TellOutlived => wrap(core.outlived.next_request(core.workers.me()), Step::Outlived),
+            Task::RecordWait => core
+                .lost_claims
+                .next_request(&core.control, &core.layout.settings)
+                .map(|txn| (Step::RecordWait, txn)),
             Task::Reconcile => wrap(self.recheck.next_request(core, out), Step::Reconcile),
             Task::MakeRoom if !self.cleaner.is_urgent() => None,
             Task::MakeRoom | Task::DeleteDone => wrap(self.cleaner.next_request(core, context), Step::Done),
@@ -139,6 +155,8 @@ impl Upkeep {
                     Step::Outlived,
                 )
             }
+            // After a failure, the next process waits once more, and tries again.
+            Step::RecordWait => None,
             Step::Done(step) => wrap(self.cleaner.on_reply(step, reply, core, context), Step::Done),
             Step::Dead(step) => wrap(self.dead_retention.on_reply(step, reply, core, context), Step::Dead),
             Step::Orphan(step) => wrap(OrphanLetters::on_reply(step, reply, core, context.now), Step::Orphan),
@@ -149,7 +167,9 @@ impl Upkeep {
 impl Part for Upkeep {
     fn next_wake(&self, core: &Core) -> Option<Instant> {
         let of_rescuer = if self.rescuer.may_find_claims() { self.head_start_ends } else { None };
-        [of_rescuer, core.outlived.next_wake(), self.dead_retention.next_wake()].into_iter().flatten().min()
+        let timers =
+            [self.rescuer.vigil.next_wake(), core.outlived.next_wake(), self.dead_retention.next_wake()];
+        timers.into_iter().chain([of_rescuer]).flatten().min()
     }
 
     /// Other workers continue where this one stops.
@@ -171,9 +191,12 @@ impl Part for Upkeep {
                 *cleaner = Cleaner::default();
             }
             // The rescuer restarts because all own lists are in doubt. The others guard what they delete.
-            Reset::Rollback => *recheck = Recheck::Worker,
+            Reset::Rollback => {
+                *recheck = Recheck::Worker;
+                rescuer.vigil = Vigil::default();
+            }
             Reset::SessionDown => {
-                *rescuer = Rescuer::default();
+                rescuer.stop();
                 *recheck = Recheck::default();
                 *cleaner = Cleaner::default();
                 *orphan_letters = OrphanLetters::default();

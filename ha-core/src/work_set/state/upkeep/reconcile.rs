@@ -14,8 +14,9 @@ use crate::defects::{Bug, planted};
 use crate::engine::Output;
 use crate::names::Name;
 use crate::session::LossReason;
-use crate::spi::{Committed, Conflict, Page, Txn};
+use crate::spi::{Committed, Conflict, Entry, Page, Txn};
 use crate::time::Instant;
+use crate::work_set::lists::Bundle;
 use crate::work_set::state::{Core, Outputs, Reply};
 
 /// What has to be checked next.
@@ -135,11 +136,16 @@ fn lose_missing_items(claims: &[u64], conflict: &Conflict, core: &mut Core, out:
     }
 }
 
-/// Ends the claims whose lists are gone. The item cannot show that, because a claim does not write
-/// it.
+/// Ends the claims whose lists are gone, or no longer name this process as their heir. The item cannot show
+/// that, because a claim does not write it.
 fn lose_missing_lists(lists: &BTreeSet<Name>, committed: &Committed, core: &mut Core, out: &mut Outputs) {
     let entries = committed.reads.iter().map(|listing| listing.entries().first());
     for (name, entry) in lists.iter().zip(entries) {
+        let is_own = |entry: &&Entry| {
+            let holder = Bundle::decode(entry.value()).unwrap_or_default().holder(name);
+            holder.is_some_and(|holder| core.is_own_name(&holder))
+        };
+        let entry = entry.filter(is_own);
         match (core.held.list_mut(name), entry) {
             (Some(list), Some(entry)) if entry.stamp().is_same_incarnation(&list.stamp) => {
                 list.stamp = entry.stamp().clone();

@@ -9,23 +9,29 @@
 //! The round ends by adding the tallies of dead workers to the own one, under the same guard.
 //!
 //! A rescue counts as a death, unless the worker is known to have
-//! [outlived](super::super::shared::outlived) its session.
+//! [outlived](super::super::shared::outlived) its session. It also records the
+//! [crash](super::super::shared::crashes). A list with an outage tolerance has to [wait](super::vigil) first.
 //!
 //! The rescuer also reads the own claim lists that are [in doubt](super::super::shared::held). It
 //! gives back the items in them that this process does not use, without counting an abandoned claim.
 
 use std::collections::{BTreeSet, VecDeque};
 
+use super::vigil::{Advice, Vigil};
 use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
 use crate::session::LossReason;
-use crate::spi::{Committed, Conflict, Listing, Order, Page, Stamp, Txn};
+use crate::spi::{Committed, Conflict, Entry, Listing, Order, Page, Stamp, Txn};
+use crate::time::Instant;
 use crate::work_set::history::{AttemptEnd, OUTAGE, Occasion};
-use crate::work_set::lists::{Bundle, Terms, behind, is_prefetched, max_abandons_of, worker_of};
+use crate::work_set::lists::{
+    Bundle, Terms, behind, is_prefetched, max_abandons_of, origin_of, tolerance_of, worker_of,
+};
 use crate::work_set::record::{Counted, Record, Stage, Tally};
 use crate::work_set::state::claim::affinity::Affinity;
 use crate::work_set::state::claim::claimer::Claimer;
+use crate::work_set::state::shared::crashes::{Crash, short_hash};
 use crate::work_set::state::shared::held::{ClaimList, Holdings};
 use crate::work_set::state::shared::txn::{Draft, Items, Position, found_items, millis, read_items};
 use crate::work_set::state::shared::workers::{OwnWrites, session_of};
@@ -40,6 +46,9 @@ const DIED: &str = "the workers that had it died";
 
 #[derive(Debug, Default)]
 pub(crate) struct Rescuer {
+    pub(super) vigil: Vigil,
+    /// Whether the record of a crash has kept the last rescue from being applied.
+    skips_crash: bool,
     /// The number of the round. A page from an earlier round must not move the cursor.
     round: u64,
     phase: Phase,
@@ -72,6 +81,7 @@ enum Phase {
 #[derive(Debug)]
 struct Found {
     stamp: Stamp,
+    /// The worker that holds its claims.
     worker: Name,
     bundle: Bundle,
 }
@@ -86,6 +96,8 @@ pub(crate) struct Step {
 enum Action {
     /// Reads a page of claim lists.
     ReadLists,
+    /// Confirms that the worker of this list is absent, so that the wait for it can begin.
+    Probe(Found),
     /// Reads as many items of this list as fit into a request.
     ReadItems(Found),
     /// Opens the items in a new list, and shortens or deletes the claim list of `worker`.
@@ -106,9 +118,25 @@ impl Rescuer {
 
     /// Begins a new round.
     pub(crate) fn restart(&mut self) {
-        let round = self.round + 1;
-        let includes_own = self.includes_own;
-        *self = Self { round, phase: Phase::Preferred, includes_own, ..Self::default() };
+        self.round += 1;
+        self.begin_phase(Phase::Preferred, self.includes_own);
+    }
+
+    fn begin_phase(&mut self, phase: Phase, includes_own: bool) {
+        let vigil = std::mem::take(&mut self.vigil);
+        *self = Self {
+            vigil,
+            skips_crash: self.skips_crash,
+            round: self.round,
+            phase,
+            includes_own,
+            ..Self::default()
+        };
+    }
+
+    /// Drops the round. The workers that it has found absent stay so.
+    pub(crate) fn stop(&mut self) {
+        *self = Self { vigil: std::mem::take(&mut self.vigil), ..Self::default() };
     }
 
     /// Begins a new round if an own claim list has come into doubt.
@@ -126,15 +154,11 @@ impl Rescuer {
         }
     }
 
-    /// A round that reads only this own list.
-    fn round_for(&self, list: Name) -> Self {
-        Self {
-            round: self.round + 1,
-            phase: Phase::All,
-            includes_own: true,
-            only: Some(list),
-            ..Self::default()
-        }
+    /// Begins a round that reads only this own list.
+    fn restart_for(&mut self, list: Name) {
+        self.round += 1;
+        self.begin_phase(Phase::All, true);
+        self.only = Some(list);
     }
 
     /// Whether the round may still give back items of this process.
@@ -149,8 +173,11 @@ impl Rescuer {
 
     fn next_phase(&mut self, claimer: &mut Claimer) {
         if let Some(list) = self.only.take() {
-            let again = self.is_incomplete.then(|| self.round_for(list));
-            *self = again.unwrap_or(Self { round: self.round, ..Self::default() });
+            if self.is_incomplete {
+                self.restart_for(list);
+            } else {
+                self.begin_phase(Phase::Rest, false);
+            }
             // Non-blocking callers have waited for this.
             return claimer.search_again();
         }
@@ -159,39 +186,46 @@ impl Rescuer {
             Phase::Preferred | Phase::All => {
                 // Non-blocking callers have waited for this.
                 claimer.search_again();
+                self.vigil.prune();
+                self.skips_crash = false;
                 Phase::Tallies
             }
             Phase::Rest | Phase::Tallies => Phase::Rest,
         };
-        let includes_own = self.includes_own && phase == Phase::All;
-        *self = Self { round: self.round, phase, includes_own, ..Self::default() };
+        self.begin_phase(phase, self.includes_own && phase == Phase::All);
     }
 
     // Requests and replies ------------------------------------------------------------------------
 
     /// A worker that `waits` leaves the lists of others alone, unless it has to read its own.
-    pub(crate) fn next_request(&mut self, core: &mut Core, waits: bool) -> Option<(Step, Txn)> {
+    pub(crate) fn next_request(&mut self, core: &mut Core, waits: bool, now: Instant) -> Option<(Step, Txn)> {
         let has_joined = core.workers.has_joined() && core.workers.is_known();
         if self.phase == Phase::Rest
             && let Some(list) = core.held.pop_doubted()
         {
-            *self = self.round_for(list);
+            self.restart_for(list);
         }
         let has_own = self.includes_own || !core.held.doubted().is_empty();
         if self.phase == Phase::Rest || !has_joined || (waits && !has_own) {
             return None;
         }
+        while let Some(found) = self.found.pop_front() {
+            match found.advice(&mut self.vigil, core, now) {
+                Advice::Wait => {}
+                Advice::Probe => {
+                    let txn = Vigil::probe(&found.worker, core);
+                    return Some((self.step(Action::Probe(found)), txn));
+                }
+                Advice::Rescue => {
+                    let txn = found.read_items(core);
+                    return Some((self.step(Action::ReadItems(found)), txn));
+                }
+            }
+        }
         let layout = &core.layout;
         let page = |limit| Page::new(Order::Name { after: self.cursor.clone() }, limit);
         let (action, txn) = if self.phase == Phase::Tallies {
             (Action::ReadTallies, Txn::new().read_back(layout.tallies.clone(), page(TALLIES)))
-        } else if let Some(found) = self.found.pop_front() {
-            let txn = match found.bundle.len().min(core.limits.items) {
-                // An empty list has no items to read, but the reply leads to its deletion.
-                0 => Txn::new().read_back(layout.claims.clone(), Page::by_name(1)),
-                count => read_items(Txn::new(), layout, found.bundle.items().take(count).map(|(_, id)| id)),
-            };
-            (Action::ReadItems(found), txn)
         } else {
             let page = self.only.clone().map_or_else(|| page(LISTS), Page::only);
             (Action::ReadLists, Txn::new().read_back(layout.claims.clone(), page))
@@ -220,6 +254,7 @@ impl Rescuer {
                 self.on_conflict(step.action, &conflict, core, claimer);
             }
             Reply::Failed(error) => {
+                self.skips_crash |= error.is_store_full();
                 self.restart();
                 claimer.on_supplier_failed(&error, out);
             }
@@ -242,6 +277,12 @@ impl Rescuer {
             Action::ReadLists => {
                 if let Some(lists) = committed.reads.first() {
                     self.on_lists_read(lists, core, claimer);
+                }
+            }
+            Action::Probe(found) => {
+                self.vigil.on_probed(found.worker.clone(), &committed, core, context.now);
+                if round == self.round {
+                    self.found.push_front(found);
                 }
             }
             Action::ReadItems(found) => {
@@ -275,14 +316,21 @@ impl Rescuer {
     /// Another worker was faster, or the worker that seemed dead exists.
     fn on_conflict(&mut self, action: Action, conflict: &Conflict, core: &Core, claimer: &mut Claimer) {
         match action {
-            Action::TakeBack { worker, .. }
+            Action::TakeBack { worker, .. } | Action::Probe(Found { worker, .. })
                 if conflict.keys.contains(&core.layout.workers.key(worker.clone())) =>
             {
                 self.found.retain(|found| found.worker != worker);
-                self.cursor = self.cursor.take().max(Some(behind(&worker)));
+                // The lists of an heir have the name of another worker.
+                if self.cursor.as_ref().and_then(worker_of).is_some_and(|last| last == worker) {
+                    self.cursor = Some(behind(&worker));
+                }
             }
-            Action::TakeBack { .. } => self.is_incomplete = true,
+            Action::TakeBack { .. } => {
+                self.is_incomplete = true;
+                self.skips_crash |= conflict.keys.contains(&core.layout.crashes);
+            }
             Action::InheritTallies(_) => self.next_phase(claimer),
+            Action::Probe(_) => self.is_incomplete = true,
             Action::ReadLists | Action::ReadItems(_) | Action::ReadTallies => {}
         }
     }
@@ -298,27 +346,39 @@ impl Rescuer {
             let name = entry.key().name();
             self.cursor = Some(name.clone());
             let Some(worker) = worker_of(name) else { continue };
-            let is_own = core.is_own_name(&worker);
-            let is_skipped = if is_own { !self.includes_own } else { core.workers.contains(&worker) };
-            if is_skipped {
+            if self.is_skipped(&worker, core) {
                 // The next page begins behind all lists of this worker.
                 self.cursor = Some(behind(&worker));
                 return;
             }
-            if self.phase == Phase::Preferred && !is_own && !Affinity::among_all(&core.workers).contains(name)
-            {
-                self.is_incomplete = true;
-                continue;
-            }
-            if core.held.list(name).is_some_and(|list| list.open.is_some()) {
-                continue;
-            }
-            let bundle = Bundle::decode(entry.value()).unwrap_or_default();
-            self.found.push_back(Found { stamp: entry.stamp().clone(), worker, bundle });
+            self.consider(entry, worker, core);
         }
         if !lists.has_more() && self.found.is_empty() {
             self.next_phase(claimer);
         }
+    }
+
+    /// Notes a list that `worker` has created, unless it is in good hands.
+    fn consider(&mut self, entry: &Entry, worker: Name, core: &Core) {
+        let name = entry.key().name();
+        if core.held.list(name).is_some_and(|list| list.open.is_some()) || core.former_lists.contains(name) {
+            return;
+        }
+        let bundle = Bundle::decode(entry.value()).unwrap_or_default();
+        let worker = bundle.heir.clone().unwrap_or(worker);
+        let is_own = core.is_own_name(&worker);
+        if self.is_skipped(&worker, core) {
+            return;
+        }
+        if self.phase == Phase::Preferred && !is_own && !Affinity::among_all(&core.workers).contains(name) {
+            self.is_incomplete = true;
+            return;
+        }
+        self.found.push_back(Found { stamp: entry.stamp().clone(), worker, bundle });
+    }
+
+    fn is_skipped(&self, worker: &Name, core: &Core) -> bool {
+        if core.is_own_name(worker) { !self.includes_own } else { core.workers.contains(worker) }
     }
 
     /// Builds the write that takes back a list whose `items` were read in `round`.
@@ -346,6 +406,9 @@ impl Rescuer {
         let at = draft.shorten(&found.stamp, rest.encode_unless_empty());
         if !is_own {
             require_dead(&mut draft, &found.worker, core);
+            if !self.skips_crash {
+                found.record_crash(items, &mut draft, core, millis(context.wall));
+            }
         }
         let (txn, own) = draft.finish();
         let cleared = clears_doubt.then_some((name, at));
@@ -398,6 +461,44 @@ impl Rescuer {
 }
 
 impl Found {
+    fn advice(&self, vigil: &mut Vigil, core: &Core, now: Instant) -> Advice {
+        match tolerance_of(self.stamp.key().name()) {
+            Some(tolerance) if !self.bundle.has_left && !core.is_own_name(&self.worker) => {
+                vigil.advise(&self.worker, tolerance, core, now)
+            }
+            _ => Advice::Rescue,
+        }
+    }
+
+    fn read_items(&self, core: &Core) -> Txn {
+        match self.bundle.len().min(core.limits.items) {
+            // An empty list has no items to read, but the reply leads to its deletion.
+            0 => Txn::new().read_back(core.layout.claims.clone(), Page::by_name(1)),
+            count => read_items(Txn::new(), &core.layout, self.bundle.items().take(count).map(|(_, id)| id)),
+        }
+    }
+
+    /// Counts the death of the worker against its node, if it has died with some of the `items`.
+    fn record_crash(&self, items: &Items, draft: &mut Draft<'_>, core: &Core, now: u64) {
+        let mut ids = self.bundle.items();
+        let claimed =
+            ids.find(|(list, id)| items.get(*id).is_some_and(|(_, record)| record.is_open_in(list)));
+        if let Some((_, id)) = claimed
+            && let Some(origin) = origin_of(self.stamp.key().name())
+            && let Some(session) = session_of(&self.worker)
+            && core.control.is_known()
+            && !self.bundle.has_left
+            && !core.has_outlived(session)
+        {
+            let crash =
+                Crash { origin, session: Name::internal(session), item: short_hash(id.as_str()), at: now };
+            let entry = core.control.get(&core.layout.crashes);
+            if let Some(value) = crash.added_to(entry, core.limits.value_bytes) {
+                draft.put(&core.layout.crashes, entry.map(Entry::stamp), value);
+            }
+        }
+    }
+
     /// Adds the list's items to `draft`, except those that this process holds.
     ///
     /// Returns the ids that stay in the list, and whether all items were read and have fitted.
@@ -409,11 +510,12 @@ impl Found {
         let terms = (!core.is_own_name(&self.worker)).then(|| Terms {
             max_abandons: max_abandons_of(name).unwrap_or(core.policy.retry.max_abandons),
             is_prefetched: is_prefetched(name) && !planted(Bug::PrefetchCounted),
+            ..Terms::default()
         });
         let occasion = Occasion { node: None, session: session_of(&self.worker).unwrap_or_default(), now };
         let is_outage = core.has_outlived(occasion.session);
         let reopen = |record: &Record| reopened(&core.excuse(record.clone()), terms, is_outage, occasion);
-        let mut rest = Bundle::default();
+        let mut rest = self.bundle.emptied();
         let mut is_whole = true;
         for (at, (list, id)) in self.bundle.items().enumerate() {
             let item = items.get(id);
@@ -450,7 +552,7 @@ fn reopened(
     occasion: Occasion<'_>,
 ) -> (Record, Position) {
     let open = Record { stage: Stage::Open { due: 0 }, ..record.clone() };
-    let Some(Terms { max_abandons, is_prefetched }) = terms else {
+    let Some(Terms { max_abandons, is_prefetched, .. }) = terms else {
         return (open.claimed(), Position::after_release(record, occasion.now));
     };
     if is_prefetched && !record.is_suspect() {
