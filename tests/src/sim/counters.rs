@@ -103,6 +103,8 @@ counters! {
     Succeeded = "completions with successors",
     TurnPassed = "items that ran after an earlier one of their key",
     PageRead = "items that ran behind the first page of their key",
+    KeyLimitReached = "handlers that took the last of several places of their key",
+    SessionOutlasted = "handlers that were valid after the session of their claim",
     OutageExcused = "attempts that their own worker noted as outages",
     RescueReplaced = "results that were stored after the rescue of their item",
     ResultsWaited = "handlers that began beside many unstored results",
@@ -249,6 +251,7 @@ impl Counter {
         Self::SetDeleted,
         Self::OutageExcused,
         Self::RescueReplaced,
+        Self::SessionOutlasted,
         Self::ShutDown,
         Self::Replaced,
         Self::Forgotten,
@@ -272,6 +275,7 @@ impl Counter {
     /// The events of the keys workload.
     pub(super) const OF_KEYS: &'static [Self] = &[
         Self::TurnPassed,
+        Self::KeyLimitReached,
         Self::PageRead,
         Self::ResultsWaited,
         Self::DeadLetter,

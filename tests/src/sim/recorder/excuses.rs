@@ -61,6 +61,7 @@ impl Recorder {
         let mut state = self.state();
         let generation = state.generation;
         state.expired.extend(processes.map(|process| (process, generation)));
+        state.ousted.insert(node.clone(), self.world.now());
         drop(state);
         let theirs: Vec<u64> = {
             let state = self.state();
@@ -78,6 +79,11 @@ impl Recorder {
     pub(crate) fn is_ousted(&self, process: &Process, token: u64) -> bool {
         let (state, id) = (self.state(), (process.name.clone(), process.incarnation));
         state.expired.contains_key(&id) || state.restored.get(&id).is_some_and(|newest| token <= *newest)
+    }
+
+    /// When an administrator has last ended the sessions of the node of `process`.
+    pub(crate) fn ousted_at(&self, process: &Process) -> Option<u64> {
+        self.state().ousted.get(&process.name).copied()
     }
 
     /// An administrator deleted the entry of the grant with this token. As with an ended session,

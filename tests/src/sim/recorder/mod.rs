@@ -103,6 +103,8 @@ struct State {
     /// process leaves this map when it opens a new session, or learns that a rollback restored the
     /// old one.
     expired: BTreeMap<(String, u64), u64>,
+    /// When an administrator has last ended the sessions of each node.
+    ousted: BTreeMap<String, u64>,
 }
 
 /// A grant that its holder still considers valid.

@@ -20,8 +20,9 @@ impl Node {
             (_, Sickness::AllFail) => u32::MAX,
             _ => FAILURES_MAX,
         };
+        let deaths = if self.scene().sickness == Sickness::Crashes { 2 } else { 100 };
         let retry =
-            Retry::default().backoff_max(Duration::from_secs(1)).max_failures(failures).max_abandons(100);
+            Retry::default().backoff_max(Duration::from_secs(1)).max_failures(failures).max_abandons(deaths);
         let work =
             node.work_set(NAME)?.retry(retry.consecutive_failures(true)).deadline(Duration::from_secs(3));
         Ok(match (self.scene().recipe, self.has_other_settings()) {

@@ -214,6 +214,10 @@ impl Node {
             Sickness::Fails | Sickness::FailsFew => self.sleep(span / 100).await,
             Sickness::Slow => self.sleep(span * 100).await,
             Sickness::Hangs(_) => self.sleep_until(self.scene().recovers_at()).await,
+            Sickness::Crashes => {
+                self.crash(&self.process, Some(self.millis(10, 3_000)));
+                std::future::pending().await
+            }
             _ => self.sleep(span).await,
         }
         if sickness.fails() { Err("connection refused".into()) } else { Ok(()) }

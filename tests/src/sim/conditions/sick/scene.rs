@@ -36,6 +36,8 @@ pub(super) enum Sickness {
     OtherSettings,
     /// It crashes every few seconds.
     Flaps,
+    /// It crashes in each attempt.
+    Crashes,
     /// Its profile nearly fills its record.
     LongProfile,
     /// The partitions of all nodes keep restarting, on a store with small values.
@@ -117,6 +119,7 @@ impl Scene {
         add(&[Lock], &[Sickness::None, Flaps]);
         add(&[Numbers], &[UsesUpBudget]);
         add(&[Trackers], &[FailsFew]);
+        add(&[Items], &[Sickness::Crashes]);
         scenes[(seed % scenes.len() as u64) as usize]
     }
 
@@ -158,7 +161,7 @@ impl Scene {
             // An attempt takes until its deadline, or until its session has expired. The retry may meet
             // the same node.
             (Recipe::Items | Recipe::Trackers | Recipe::Job, Sickness::Hangs(_) | Sickness::Slow) => 30,
-            (_, Sickness::Flaps) => 30,
+            (_, Sickness::Flaps | Sickness::Crashes) => 30,
             _ => 15,
         };
         Some(Duration::from_secs(seconds))

@@ -20,6 +20,12 @@ impl Node<Worker> {
         self.spawn(self.clone().change_settings());
         if let Some(on_dead_letter) = self.choices().keys {
             self.spawn(self.clone().fill_queues(on_dead_letter));
+            if self.choices().has_key_limits {
+                self.spawn(self.clone().change_key_limits());
+            }
+        }
+        if let Some(ttls) = self.choices().tolerance {
+            self.spawn(self.clone().set_tolerance(self.plan.ttl * ttls));
         }
         if self.choices().has_extras {
             // A dead letter would keep this work-set from being deleted.

@@ -147,8 +147,13 @@ impl Node<Worker> {
             Pace::Polling if self.is_healed() => self.millis(0, 5),
             _ if set == SCRATCH || !self.goes_on() => self.millis(0, 100),
             Pace::Slow if self.below(12) == 0 => self.until_calm() + Duration::from_secs(4),
+            Pace::Slow if choices.tolerance.is_some() && self.chance(250) => {
+                self.up_to((self.plan.ttl * 5).min(self.until_calm()))
+            }
             Pace::Slow => self.pause(),
             Pace::Quick if self.chance(125) && !self.is_healed() => self.pause(),
+            // It takes long enough to show a free place of its key.
+            Pace::Quick if choices.has_key_limits && self.chance(100) => self.millis(600, 1_500),
             Pace::Quick => self.millis(0, 150),
             // It just misses its deadline.
             Pace::Polling if self.below(4 * set.ids) == 0 => POLL_EVERY / 4 + self.millis(0, 2),

@@ -17,13 +17,13 @@ use crate::sim::world::cluster::{Process, nanos};
 rules! {
     /// An item joins its queue behind all items that are in it, and keeps its place (G344, G347).
     Q14 ITEMS_KEEP_THEIR_PLACE: OneStore,
-    /// Only the first item of a queue is claimed. A dead letter that blocks its key counts as an
-    /// item (G344 to G346).
+    /// Without limits, only the first item of a queue is claimed. A dead letter that blocks its key
+    /// counts as an item (G344 to G346).
     Q15 ONLY_THE_FIRST_IS_CLAIMED: OneStore,
-    /// A handler begins only after the valid or cancelled ones of its key have ended. A cancelled
-    /// one counts until its deadline or the end of its session, unless a rollback may have lost its
-    /// claim (G344, G348).
-    Q16 ONE_HANDLER_FOR_A_KEY: OneStore,
+    /// A handler begins only if its key has fewer valid or cancelled ones than its highest limit since
+    /// the item's first claim. A cancelled one counts until its deadline or the end of its session,
+    /// unless a rollback may have lost its claim (G344, G348, G424).
+    Q16 KEY_LIMITS_HOLD: OneStore,
     /// In the end each key is blocked by a dead letter, or has no open item and no entry (G345, G349).
     Q17 QUEUES_END: Alone,
 }
@@ -34,6 +34,7 @@ pub(super) const ALL: [&str; 3] = ["k0", "k1", "k2"];
 #[derive(Debug)]
 pub(super) struct Work {
     process: Process,
+    id: String,
     key: String,
     grant: Grant,
     began: u64,
@@ -84,6 +85,7 @@ impl Node<Worker> {
         let Some(key) = attempt.key() else { return };
         let work = Work {
             process: self.process.clone(),
+            id: attempt.id().to_owned(),
             key: key.to_owned(),
             grant: attempt.grant(),
             began: self.world.now(),
@@ -104,7 +106,11 @@ impl Referee {
     }
 
     /// The items that are in the queue of `key`.
-    fn queue<'a>(&'a self, items: &'a Items, key: &'a str) -> impl Iterator<Item = (&'a String, &'a Stored)> {
+    pub(super) fn queue<'a>(
+        &'a self,
+        items: &'a Items,
+        key: &'a str,
+    ) -> impl Iterator<Item = (&'a String, &'a Stored)> {
         items.iter().filter(move |(_, item)| item.key.as_deref() == Some(key) && self.has_place(item))
     }
 
@@ -126,7 +132,7 @@ impl Referee {
         if matches!(item.state, State::Claimed { .. }) {
             let passed = others().find(|(_, it)| it.position < item.position);
             self.require(
-                passed.is_none(),
+                passed.is_none() || self.choices().set.key_limit(self, key).is_some(),
                 format_args!("{ONLY_THE_FIRST_IS_CLAIMED}: {id} became {item:?} before {passed:?}"),
             );
             self.count_if(item.position > 0, Counter::TurnPassed);
@@ -152,12 +158,17 @@ impl Referee {
     /// Checks the start of `work`. Returns its number in the notes.
     fn begin_keyed(&self, work: Work) -> u64 {
         let notes = &mut *self.notes();
-        if let Some(other) = notes.keyed.values().find(|it| it.key == work.key && self.keeps_key(it, notes)) {
-            self.violation(format_args!(
-                "{ONE_HANDLER_FOR_A_KEY}: {:?} of {} begins beside {:?} of {}",
-                work.grant, work.process.name, other.grant, other.process.name
-            ));
-        }
+        let others = notes.keyed.values().filter(|it| it.key == work.key && self.keeps_key(it, notes));
+        let others = Vec::from_iter(others.map(|it| (&it.process.name, &it.grant)));
+        let most = notes.key_limits.of_claim(&work.key, &work.id, work.grant.token().as_u64());
+        self.count_if(most > 1 && others.len() as u64 == most - 1, Counter::KeyLimitReached);
+        self.require(
+            (others.len() as u64) < most,
+            format_args!(
+                "{KEY_LIMITS_HOLD}: {} begins {} with {:?} under a limit of {most}, beside {others:?}",
+                work.process.name, work.id, work.grant
+            ),
+        );
         let number = self.recorder.number();
         notes.keyed.insert(number, work);
         number
@@ -172,7 +183,9 @@ impl Referee {
         let is_overdue = deadline.is_some_and(|at| at <= self.world.now() + DRIFT);
         match work.grant.standing() {
             _ if self.has_crashed(&work.process) => false,
-            _ if self.recorder.is_ousted(&work.process, work.grant.token().as_u64()) => false,
+            _ if self.is_excused(notes, &work.process, &(work.id.clone(), work.grant.token().as_u64())) => {
+                false
+            }
             Standing::Lost(LossReason::Cancelled | LossReason::Removed) => {
                 !may_be_forgotten && is_alive && !is_overdue
             }

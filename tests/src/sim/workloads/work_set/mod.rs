@@ -10,9 +10,11 @@ mod callers;
 pub(in crate::sim) mod claims;
 mod handlers;
 pub(in crate::sim) mod kept;
+pub(in crate::sim) mod key_limits;
 pub(in crate::sim) mod keys;
 pub(in crate::sim) mod referee;
 mod stored;
+pub(in crate::sim) mod tolerance;
 
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
@@ -57,6 +59,10 @@ struct Choices {
     set: Set,
     /// How a dead letter affects its key, if the items have keys.
     keys: Option<OnDeadLetter>,
+    /// Whether callers change the limits of those keys.
+    has_key_limits: bool,
+    /// The outage tolerance that the nodes set, in ttls.
+    tolerance: Option<u32>,
     /// How many items a node may keep. In some runs that is too few for all of them.
     keep: usize,
     prefetch: usize,
@@ -119,6 +125,8 @@ pub(crate) fn new(options: &Options) -> Arc<dyn Workload> {
         pace,
         set: Set { name: "mails", ids },
         keys: options.one_in(2, "keys").then(|| options.one_of("dead letters", &[Block, Block, Block, Skip])),
+        has_key_limits: options.one_in(2, "key limits"),
+        tolerance: options.one_in(3, "tolerance").then(|| options.one_of("tolerated ttls", &[1, 2])),
         keep: if options.one_in(2, "keep") { options.one_of("kept", &[2, 100, 100, 100, 100]) } else { 0 },
         prefetch: options.one_of("prefetch", &[0, 0, 2]),
         has_deadline: pace == Pace::Polling || options.one_in(2, "deadline"),

@@ -2,7 +2,7 @@
 //!
 //! The guide's exceptions apply. A claim does not count once its item was cancelled or removed, or
 //! an administrator has ended its session. A rate counts anew after a rollback, if its window is
-//! longer than the hold.
+//! longer than the hold. A claim with a tolerance does not count once a rollback has lost that setting.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -17,6 +17,7 @@ use ha_core::work_set::{AttemptEnd, Headers, Settings, Status};
 
 use super::burst::Unstored;
 use super::handlers::STREAMER;
+use super::key_limits::KeyLimits;
 use super::stored::{Items, Set, State, Stored};
 use super::{BACK_OFF, Choices, FAILURES, Outcome, Pace, REMOVABLE, SCRATCH, WorkSets, headers_of, keys};
 use crate::sim::counters::Counter;
@@ -111,6 +112,9 @@ pub(super) struct Notes {
     pub(super) rolled_back: Option<u64>,
     /// The work with a key that is in progress.
     pub(super) keyed: BTreeMap<u64, keys::Work>,
+    pub(super) key_limits: KeyLimits,
+    /// When a rollback has last left the store without a tolerance.
+    intolerant_at: Option<u64>,
     /// The node of the latest handler of each item, and when that began.
     pub(super) polls: BTreeMap<String, (usize, u64)>,
     /// How many processes take the steps of [`kept`](super::kept).
@@ -129,6 +133,7 @@ struct Claim {
     committed: u64,
     claimant: Option<Process>,
     is_prefetched: bool,
+    tolerance: Option<Duration>,
     /// When its item was cancelled or removed.
     cancelled: Option<u64>,
     /// Whether a rollback has undone that cancellation.
@@ -192,6 +197,12 @@ impl Referee {
             if std::mem::replace(&mut notes.rate, settings.rate_limit) != notes.rate || is_forgotten {
                 notes.periods.push(Vec::new());
             }
+            if is_rollback && settings.outage_tolerance.is_none() {
+                notes.intolerant_at = Some(self.now());
+            }
+            if self.choices().keys.is_some() {
+                self.read_keys(&mut notes.key_limits, &notes.items, &items, is_rollback);
+            }
         }
         let gone = Stored::default();
         for id in set.all_ids() {
@@ -202,6 +213,7 @@ impl Referee {
             if let State::Claimed { token } = after.state {
                 // A kept item that moves to another list of its worker is no new claim.
                 let is_move = matches!(before.state, State::Claimed { .. }) && !is_rollback;
+                let terms = set.terms(self, token);
                 let claim = Claim {
                     payload: after.payload,
                     set,
@@ -209,7 +221,8 @@ impl Referee {
                     period: notes.periods.len().saturating_sub(1),
                     committed: self.now(),
                     claimant: notes.committer.clone(),
-                    is_prefetched: self.sees_attempts(set) && set.is_prefetched(self, token),
+                    is_prefetched: self.sees_attempts(set) && terms.is_prefetched,
+                    tolerance: terms.tolerance,
                     cancelled: None,
                     is_restored: false,
                     returned: None,
@@ -408,10 +421,33 @@ impl Referee {
     /// The handlers to which mutual exclusion and the limits apply.
     fn valid<'a>(&'a self, notes: &'a Notes) -> impl Iterator<Item = (&'a Running, &'a Claim)> {
         let valid = notes.handlers.values().filter(|running| {
-            running.grant.is_valid() && !self.recorder.is_ousted(&running.process, running.claim.1)
+            running.grant.is_valid() && !self.is_excused(notes, &running.process, &running.claim)
         });
         let valid = valid.filter_map(|running| Some((running, notes.claims.get(&running.claim)?)));
         valid.filter(|(_, claim)| claim.cancelled.is_none())
+    }
+
+    /// Whether an exception lets others take the item of a `claim` of `process`, although it may be valid.
+    pub(super) fn is_excused(&self, notes: &Notes, process: &Process, claim: &(String, u64)) -> bool {
+        let tolerant = notes.claims.get(claim).filter(|claim| claim.tolerance.is_some());
+        // Such a claim outlasts the excuse of its session. The old primary may have granted it.
+        let since = tolerant.map(|claim| claim.committed.saturating_sub(nanos(self.plan.ttl * 3)));
+        let latest = self.recorder.ousted_at(process).max(notes.intolerant_at);
+        self.recorder.is_ousted(process, claim.1) || since.is_some_and(|since| latest >= Some(since))
+    }
+
+    /// Cuts off some workers whose claims have a tolerance, so that they cannot learn of a rollback.
+    fn hide_lost_claims(&self) {
+        let span = (self.plan.ttl * 4).min(self.until_healed());
+        let notes = self.notes();
+        for (running, claim) in self.valid(&notes) {
+            let (id, token) = &running.claim;
+            let is_lost = notes.items.get(id).is_none_or(|it| it.state != State::Claimed { token: *token });
+            if is_lost && claim.tolerance.is_some() && token % 2 == 0 && !self.has_guests() && !span.is_zero()
+            {
+                self.cluster.cut_off(&running.process, span);
+            }
+        }
     }
 
     /// Checks the start of a handler. It counts as running until the returned value is dropped.
@@ -592,9 +628,16 @@ impl Handler {
 impl Drop for Handler {
     fn drop(&mut self) {
         let (referee, notes) = (&self.referee, &mut *self.referee.notes());
-        notes.handlers.remove(&self.number);
+        let running = notes.handlers.remove(&self.number);
         notes.claims.entry(self.claim.clone()).and_modify(|claim| claim.settings = Settings::default());
         referee.count_if(!self.grant.is_valid(), Counter::LostWhileHeld);
+        if let Some(claim) = notes.claims.get(&self.claim)
+            && let Some(tolerance) = claim.tolerance
+            && referee.sees_attempts(claim.set)
+            && running.is_some_and(|running| !referee.has_crashed(&running.process))
+        {
+            referee.check_outlasting(&self.grant, claim.committed, tolerance);
+        }
         let cancelled =
             notes.claims.get(&self.claim).filter(|it| !it.is_restored).and_then(|it| it.cancelled);
         let Some(end) = cancelled.into_iter().chain(self.deadline).min() else { return };
@@ -675,5 +718,6 @@ impl CommitObserver for Referee {
         self.notes().unstored = Unstored::default();
         self.read(self.choices().set, true);
         self.read(SCRATCH, true);
+        self.hide_lost_claims();
     }
 }

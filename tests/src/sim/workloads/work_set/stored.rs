@@ -1,10 +1,11 @@
 //! Reads the state of a work-set from the store, without the code under test.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use ha_core::spi::Entry;
 use ha_core::work_set::{PastAttempt, Settings, Status};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::sim::recorder::items::{Numbers, claims_in};
 use crate::sim::world::cluster::{Cluster, nanos};
@@ -14,7 +15,7 @@ use crate::sim::world::node::EPOCH;
 const PARTS: [&str; 11] =
     ["item", "ready", "later", "claim", "worker", "idle", "done", "dead", "tally", "control", "rate"];
 /// The collections of the queues of keys.
-pub(super) const QUEUES: [&str; 5] = ["tail", "page", "turn", "blocked", "interrupted"];
+pub(super) const QUEUES: [&str; 6] = ["tail", "page", "turn", "window", "blocked", "interrupted"];
 
 /// A work-set of the workload. An id is the first letter of its name and a number below `ids`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +42,13 @@ pub(super) struct Stored {
     history: String,
 }
 
+/// What the name of a claim list says about its claims.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Terms {
+    pub(super) is_prefetched: bool,
+    pub(super) tolerance: Option<Duration>,
+}
+
 /// Times are those of the writer's wall clock, in nanoseconds since the world began.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum State {
@@ -64,6 +72,11 @@ pub(super) enum State {
 impl Stored {
     pub(super) fn is_open(&self) -> bool {
         matches!(self.state, State::Waiting { .. } | State::Claimed { .. } | State::Unlisted)
+    }
+
+    /// Whether the item is open, and does not wait for its key.
+    pub(super) fn has_turn(&self) -> bool {
+        self.is_open() && !self.list.is_empty()
     }
 
     pub(super) fn is_suspect(&self) -> bool {
@@ -102,10 +115,14 @@ impl Stored {
 
     /// The fields are: format, state, priority, three counters, a time, a token, the list, the
     /// reason, and the payload. With a key, a 2, the key and the position come before them.
+    /// With a 3, the number of other turns follows the position.
     fn decode(value: &[u8]) -> Option<Self> {
-        let keyed = value.strip_prefix(&[2]);
+        let keyed = value.strip_prefix(&[2]).or(value.strip_prefix(&[3]));
         let mut numbers = Numbers(keyed.unwrap_or(value));
         let (key, position) = if keyed.is_some() { (numbers.text(), numbers.next()?) } else { (None, 0) };
+        if value[0] == 3 {
+            numbers.next();
+        }
         let (tag, failures, abandons) = (numbers.nth(1)?, numbers.nth(2)?, numbers.next()?);
         let (time, token) = ((numbers.next()? * 1_000_000).saturating_sub(nanos(EPOCH)), numbers.next()?);
         let (list, reason) = (numbers.text()?, numbers.text()?);
@@ -118,7 +135,8 @@ impl Stored {
         };
         // An open item has its history behind the reason, and a dead one in place of the list.
         let history = if tag == 2 { &list } else { reason.rsplit_once('\u{1e}').unwrap_or_default().1 };
-        let history = history.to_owned();
+        // A done item has its times there.
+        let history = if tag == 1 { String::new() } else { history.to_owned() };
         Some(Self { state, payload, failures, abandons, key, position, list, history })
     }
 }
@@ -158,13 +176,15 @@ impl Set {
         self.entries(cluster, "item").iter().filter_map(read).collect()
     }
 
-    /// Whether the claim list with this token belongs to a runner that prefetches.
-    pub(super) fn is_prefetched(self, cluster: &Cluster, token: u64) -> bool {
+    /// The terms of the claim list with this token.
+    pub(super) fn terms(self, cluster: &Cluster, token: u64) -> Terms {
         let lists = self.entries(cluster, "claim");
         let list = lists.iter().find(|list| list.created().as_u64() == token);
-        // The name ends with the list's number, its `max_abandons` and the prefetch mark.
-        let options = list.and_then(|list| list.key().name().as_str().rsplit('.').next());
-        options.is_some_and(|options| options.split('-').count() == 3)
+        // The name ends with the list's number, its `max_abandons`, the prefetch mark, two numbers for the
+        // process, and the tolerance.
+        let options = list.and_then(|list| list.key().name().as_str().rsplit(['.', ',']).next());
+        let option = |at| u64::from_str_radix(options?.split('-').nth(at)?, 16).ok();
+        Terms { is_prefetched: option(2) == Some(1), tolerance: option(5).map(Duration::from_millis) }
     }
 
     pub(super) fn has_worker(self, cluster: &Cluster, name: &str) -> bool {
@@ -172,15 +192,28 @@ impl Set {
     }
 
     pub(super) fn settings(self, cluster: &Cluster) -> Settings {
+        serde_json::from_value(self.fields(cluster)).expect("the settings can be decoded")
+    }
+
+    /// The limit of `key`, if a limit was ever set.
+    pub(super) fn key_limit(self, cluster: &Cluster, key: &str) -> Option<u64> {
+        let fields = self.fields(cluster);
+        Some(fields.get("key_limits")?[key].as_u64().or(fields["default_key_limit"].as_u64()).unwrap_or(1))
+    }
+
+    fn fields(self, cluster: &Cluster) -> Value {
         let control = self.entries(cluster, "control");
         let entry = control.iter().find(|entry| entry.key().name().as_str() == "settings");
-        let Some(entry) = entry else { return Settings::default() };
+        let Some(entry) = entry else { return json!({}) };
         let mut fields: Value = serde_json::from_slice(entry.value()).expect("the settings are JSON");
-        // With keys, the usual field has a sentence that stops older workers.
+        // The usual fields may have a sentence that stops older workers.
+        if let Some(extended) = fields.get_mut("extended") {
+            return extended.take();
+        }
         if fields["max_running"].is_string() {
             fields["max_running"] = fields["max_running_with_keys"].take();
         }
-        serde_json::from_value(fields).expect("the settings can be decoded")
+        fields
     }
 
     /// The keys of all entries.
