@@ -7,8 +7,8 @@ use clap::ValueEnum;
 use clap::builder::{PossibleValue, TypedValueParser};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use ha::inspect::{
-    AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LockInfo, LockKind, NodeInfo,
-    PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, Timestamp, WorkSetInfo,
+    AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LimitedKey, LockInfo, LockKind,
+    NodeInfo, PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, Timestamp, WorkSetInfo,
 };
 use ha::job::LastRun;
 use ha::steer::{Action, Command};
@@ -573,6 +573,10 @@ impl Rows for WorkSet {
                 "{node} keeps {kept} of at most {} items",
                 worker.keep_limit.unwrap_or(0)
             ));
+        }
+        for LimitedKey { key, limit, running, waiting, .. } in &self.info.limited_keys {
+            let limit = if *limit == 0 { "paused".to_owned() } else { format!("limit {limit}") };
+            table.note(format_args!("key {key:?} ({limit}): {running} running, {waiting} waiting"));
         }
         self.info.interrupted_keys.iter().for_each(|key| table.note(work_set::interruption(key)));
     }

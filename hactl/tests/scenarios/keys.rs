@@ -4,7 +4,7 @@ use rustix::process::Signal;
 use serde_json::json;
 
 use crate::problems::wait_for_problem;
-use crate::site::Site;
+use crate::site::{Site, rounds};
 
 crate::scenarios! {
     the_commands_of_a_key_run_in_order_and_a_dead_letter_blocks_it on FILE,
@@ -13,6 +13,8 @@ crate::scenarios! {
     lines_of_an_open_pipe_are_added_as_they_come on FILE,
     a_worker_keeps_a_postponed_item_and_operators_see_it on FILE,
     a_worker_says_why_its_work_set_does_not_drain on FILE,
+    a_key_runs_commands_up_to_its_limit on FILE,
+    no_key_exceeds_its_limit_while_workers_are_killed on BOTH_AND_POSTGRES,
 }
 
 pub(crate) fn a_worker_keeps_a_postponed_item_and_operators_see_it(site: &Site) {
@@ -134,4 +136,49 @@ pub(crate) fn each_release_continues_the_queue_of_the_other(site: &Site) {
     site.ok("hactl work-set redrive w 25");
     site.ok("hactl work-set wait w");
     assert_eq!(site.lines("journal"), Vec::from_iter((0..40).map(|id| id.to_string())));
+}
+
+fn a_key_runs_commands_up_to_its_limit(site: &Site) {
+    site.fails("hactl work-set configure w --key-limit a=2", 2, "--keys skip");
+    for flag in ["--key-limit a", "--key-limit a=251", "--default-key-limit 0"] {
+        site.fails(&format!("hactl work-set configure w {flag}"), 2, "write a");
+    }
+    let set = site.json("work-set configure w --keys skip --default-key-limit 2 --key-limit b=c=0");
+    assert_eq!((&set["default_key_limit"], &set["key_limits"]), (&json!(2), &json!({ "b=c": 0 })));
+    site.write("lines", "{\"id\":1}\n{\"id\":2}\n{\"id\":3}\n{\"id\":4,\"key\":\"b=c\"}\n");
+    site.ok("sh -c 'hactl work-set add w --key a <lines'");
+    site.write("work", "echo $HA_ITEM >>begun; until [ -e go ]; do sleep 0.05; done");
+    let _worker = site.start("a", "hactl work-set run w --parallel 4 -- sh work");
+    site.wait("two commands run", || site.lines("begun").len() == 2);
+    let status = site.ok("hactl status work-sets w");
+    for line in ["key \"a\" (limit 2): 2 running, 1 waiting", "key \"b=c\" (paused): 0 running, 1 waiting"] {
+        assert!(status.contains(line), "{status}");
+    }
+    site.write("go", "");
+    site.ok("hactl work-set wait w 3");
+    site.fails("hactl work-set wait w --timeout 100ms", 1, "the key \"b=c\" is paused");
+    site.ok("hactl work-set configure w --key-limit b=c=off");
+    site.ok("hactl work-set wait w");
+    let done = site.json("work-set show w 4");
+    let times = ["added", "started", "ended"].map(|field| done[field].as_str().unwrap().parse().unwrap());
+    assert!(<[jiff::Timestamp]>::is_sorted(&times), "{done}");
+}
+
+fn no_key_exceeds_its_limit_while_workers_are_killed(site: &Site) {
+    let kills = rounds(2, 10);
+    site.ok("hactl work-set configure w --keys skip --key-limit a=2");
+    site.write("lines", &String::from_iter((0..kills * 10).map(|id| format!("{{\"id\":{id}}}\n"))));
+    site.ok("sh -c 'hactl work-set add w --key a <lines'");
+    // A command holds one of two locks for as long as any part of it runs.
+    let take = "exec 8>>one 9>>other; flock -n 8 || flock -n 9 || echo $HA_ITEM >>excess";
+    site.write("work", &format!("{take}; echo $HA_ITEM >>begun; sleep 0.2"));
+    let start = |number| site.start(&format!("n{number}"), "hactl work-set run w --parallel 3 -- sh work");
+    let mut workers = [start(0), start(1)];
+    for kill in 0..kills {
+        site.wait("some items have begun", || site.lines("begun").len() > kill * 8 + 2);
+        workers[kill % 2].signal(Signal::KILL);
+        workers[kill % 2] = start(kill + 2);
+    }
+    assert_eq!(site.ok("hactl work-set wait w --timeout 80s"), format!("{} done, 0 dead\n", kills * 10));
+    assert_eq!(site.read("excess"), "", "unsafe: these items ran beside two others");
 }

@@ -28,6 +28,7 @@ mod moving;
 mod mysql;
 mod names;
 mod operator;
+mod outages;
 mod parent;
 mod partitions;
 mod permits;
@@ -128,6 +129,7 @@ fn main() -> ExitCode {
         ("moving", moving::SCENARIOS),
         ("mysql", mysql::SCENARIOS),
         ("operator", operator::SCENARIOS),
+        ("outages", outages::SCENARIOS),
         ("parent", parent::SCENARIOS),
         ("names", names::SCENARIOS),
         ("partitions", partitions::SCENARIOS),

@@ -125,6 +125,30 @@ pub(crate) fn workers_of_both_keep_the_limits_and_the_headers(site: &Site) {
     assert_eq!(attempts, ["a 1 t1", "b 1 t1", "b 2 t2"]);
 }
 
+pub(crate) fn a_tolerance_and_a_key_limit_keep_the_release_out(site: &Site) {
+    let configure =
+        |node: &str, flag: &str| site.start(node, &format!("hactl work-set configure w {flag}")).code(site);
+    let is_new = configure("a", "--outage-tolerance off") == 0;
+    let [new, old] = if is_new { ["a", "b"] } else { ["b", "a"] };
+    site.write("work", "echo $1 $HA_ITEM >>journal");
+    assert_eq!(configure(old, "--keys skip"), 0);
+    let mut of_old = worker(site, old);
+    for flag in ["--outage-tolerance 1m", "--key-limit k=2"] {
+        assert_eq!(configure(new, flag), 1);
+        site.wait_for_text(&format!("{new}.log"), "an earlier release uses it");
+    }
+    of_old.signal(Signal::TERM);
+    of_old.code(site);
+    assert_eq!(configure(new, "--outage-tolerance 1m --key-limit k=2"), 0);
+    assert_eq!(site.start(new, "hactl work-set add w item --key k").code(site), 0);
+    let _of_old = site.start(old, &format!("hactl work-set run w -- sh work {old}"));
+    site.wait_for_text(&format!("{old}.log"), "upgrade it");
+    sleep(CHANCE);
+    let _of_new = site.start(new, &format!("hactl work-set run w -- sh work {new}"));
+    site.wait_for_text("journal", "item");
+    assert_eq!(site.lines("journal"), [format!("{new} item")]);
+}
+
 fn worker(site: &Site, node: &str) -> Running {
     let worker = site.start(node, &format!("hactl work-set run w --parallel 2 -- sh work {node}"));
     let name = format!("{node}/w/{}", worker.0.id());

@@ -35,9 +35,10 @@ use crate::rollouts::{
 use crate::short_programs::a_node_that_zookeeper_has_forgotten_returns;
 use crate::site::{Half, Site, Store};
 use crate::two_releases::{
-    a_leader_stays_while_the_other_release_arrives, both_releases_obey_a_number_of_permits_that_was_set,
-    both_releases_report_and_write_histories, each_release_counts_the_uses_of_the_other,
-    each_release_succeeds_the_other_on_two_stores, workers_of_both_keep_the_limits_and_the_headers,
+    a_leader_stays_while_the_other_release_arrives, a_tolerance_and_a_key_limit_keep_the_release_out,
+    both_releases_obey_a_number_of_permits_that_was_set, both_releases_report_and_write_histories,
+    each_release_counts_the_uses_of_the_other, each_release_succeeds_the_other_on_two_stores,
+    workers_of_both_keep_the_limits_and_the_headers,
 };
 
 /// The variable that names the program of the release.
@@ -50,6 +51,7 @@ crate::scenarios! {
     each_release_succeeds_the_other_on_two_stores on EACH_STORE,
     each_release_counts_the_uses_of_the_other on EACH_STORE,
     workers_of_both_keep_the_limits_and_the_headers on EACH_STORE,
+    a_tolerance_and_a_key_limit_keep_the_release_out on EACH_STORE,
     a_transfer_and_a_drain_give_the_command_its_time on EACH_STORE,
     each_item_is_done_once_or_a_dead_letter on EACH_STORE,
     an_item_can_be_buried_timed_out_paused_and_shown on EACH_STORE,

@@ -19,7 +19,6 @@ crate::scenarios! {
     limits_are_set_shown_and_lifted_while_workers_run on FILE,
     a_work_set_is_deleted_only_when_nothing_is_lost on FILE,
     scripts_share_a_rate_until_it_is_reset on FILE,
-    an_outage_keeps_a_result_and_counts_against_no_item on ETCD,
 }
 
 /// A command that logs its start, and waits for the file `go`.
@@ -216,21 +215,4 @@ fn scripts_share_a_rate_until_it_is_reset(site: &Site) {
     // The second call waits for the next window.
     site.ok("hactl rate acquire quick 1/200ms");
     site.ok("hactl rate acquire quick 1/200ms");
-}
-
-fn an_outage_keeps_a_result_and_counts_against_no_item(site: &Site) {
-    let (proxy, url) = site.proxy();
-    site.ok("hactl work-set add w quick 1");
-    site.ok("hactl work-set add w slow 2");
-    site.write("command", "echo $HA_ITEM >>begun; until [ -e $HA_ITEM ]; do sleep 0.05; done; cat");
-    let _worker = site.start("a", &format!("hactl --url {url} work-set run w --parallel 2 -- sh command"));
-    site.wait("both commands run", || site.lines("begun").len() == 2);
-    proxy.cut();
-    site.write("quick", "");
-    site.wait("the session has ended", || !site.ok("hactl --json work-set list w").contains("session"));
-    proxy.heal();
-    assert_eq!(site.ok("hactl work-set wait w quick"), "1\n");
-    site.wait("the other command runs again", || site.lines("begun").len() == 3);
-    assert_eq!(site.lines("begun")[2], "slow");
-    assert_eq!(site.json("work-set show w slow")["history"][0]["end"], "outage");
 }

@@ -33,6 +33,15 @@ pub(crate) struct Configure {
     /// Lets the items of a new work-set have keys, and says what a dead letter does to its key
     #[arg(long, value_name = "ON-DEAD-LETTER", ignore_case = true)]
     keys: Option<Keys>,
+    /// How many items of one key run at once; 0 pauses the key, and off gives it the default. Repeatable
+    #[arg(long, value_name = "KEY=COUNT", value_parser = key_limit)]
+    key_limit: Vec<(String, Setting<u32>)>,
+    /// How many items run at once for each key without a limit of its own; at first 1
+    #[arg(long, value_name = "COUNT", value_parser = default_key_limit, allow_negative_numbers = true)]
+    default_key_limit: Option<u32>,
+    /// How long commands outlast an outage, and how long the items of a lost host wait; or off
+    #[arg(long, value_name = "TIME", value_parser = outage_tolerance)]
+    outage_tolerance: Option<Setting<Duration>>,
 }
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
@@ -50,7 +59,8 @@ struct Setting<T>(Option<T>);
 impl Configure {
     pub(super) async fn run(&self, settings: Settings) -> Result<()> {
         let has_limit = self.max_running.is_some() || self.rate_limit.is_some();
-        if has_limit || self.dead_retention.is_some() || self.keys.is_some() {
+        let has_keys = self.keys.is_some() || self.default_key_limit.is_some() || !self.key_limit.is_empty();
+        if has_limit || has_keys || self.dead_retention.is_some() || self.outage_tolerance.is_some() {
             return Operator::write_after_hold(settings, async |it| self.set(it).await).await;
         }
         Operator::look(settings, async |it| {
@@ -80,23 +90,45 @@ impl Configure {
         if let Some(Setting(time)) = self.dead_retention {
             operator.settings.write(work.set_dead_retention(time)).await?;
         }
+        if let Some(Setting(time)) = self.outage_tolerance {
+            operator.settings.write(work.set_outage_tolerance(time)).await?;
+        }
+        for (key, Setting(most)) in &self.key_limit {
+            operator.settings.write(work.set_key_limit(key, *most)).await?;
+        }
+        if let Some(most) = self.default_key_limit {
+            operator.settings.write(work.set_default_key_limit(most)).await?;
+        }
         self.show(operator).await
     }
 
     async fn show(&self, operator: &Operator) -> Result<()> {
-        let stored = operator.settings.read(self.set.open(operator)?.settings()).await?;
-        let [most, rate, time, keys] = [
-            stored.max_running.map(|most| most.to_string()),
-            stored.rate_limit.map(String::from),
-            stored.dead_retention.map(output::span),
-            stored.keys.as_ref().map(output::word),
-        ]
-        .map(|value| value.unwrap_or_else(|| OFF.into()));
-        let columns = if stored.keys.is_some() { 4 } else { 3 };
-        let mut table = Table::new(&["MAX RUNNING", "RATE LIMIT", "DEAD RETENTION", "KEYS"][..columns]);
-        let cells: [&dyn Display; 4] = [&most, &rate, &time, &keys];
-        table.row(&cells[..columns]);
-        operator.show(output::json(&stored), table)
+        let work = self.set.open(operator)?;
+        let stored = operator.settings.read(work.settings()).await?;
+        let key_limits = operator.settings.read(work.key_limits()).await?;
+        let or_off = |value: Option<String>| Some(value.unwrap_or_else(|| OFF.into()));
+        let columns = [
+            ("MAX RUNNING", or_off(stored.max_running.map(|most| most.to_string()))),
+            ("RATE LIMIT", or_off(stored.rate_limit.map(String::from))),
+            ("DEAD RETENTION", or_off(stored.dead_retention.map(output::span))),
+            ("KEYS", stored.keys.as_ref().map(output::word)),
+            ("DEFAULT KEY LIMIT", stored.default_key_limit.map(|most| most.to_string())),
+            ("OUTAGE TOLERANCE", stored.outage_tolerance.map(output::span)),
+        ];
+        let (headings, cells): (Vec<&str>, Vec<&dyn Display>) = columns
+            .iter()
+            .filter_map(|(heading, cell)| Some((*heading, cell.as_ref()? as &dyn Display)))
+            .unzip();
+        let mut table = Table::new(&headings);
+        table.row(&cells);
+        for (key, most) in &key_limits {
+            table.note(format_args!("the key {key:?} has the limit {most}"));
+        }
+        let mut object = output::json(&stored);
+        if !key_limits.is_empty() {
+            object["key_limits"] = json!(key_limits);
+        }
+        operator.show(object, table)
     }
 }
 
@@ -119,6 +151,26 @@ fn dead_retention(text: &str) -> std::result::Result<Setting<Duration>, String> 
         }
         time => Ok(time),
     })
+}
+
+fn outage_tolerance(text: &str) -> std::result::Result<Setting<Duration>, String> {
+    setting(text, duration)
+}
+
+fn key_limit(text: &str) -> std::result::Result<(String, Setting<u32>), String> {
+    // A key may contain the sign itself.
+    let (key, most) = text.rsplit_once('=').ok_or("write a key and a count, such as deploy=2")?;
+    Ok((key.to_owned(), setting(most, |most| count_of_key(most, 0))?))
+}
+
+fn default_key_limit(text: &str) -> std::result::Result<u32, String> {
+    count_of_key(ha::setting::trimmed(text), 1)
+}
+
+fn count_of_key(text: &str, least: u32) -> std::result::Result<u32, String> {
+    let most = WorkSet::<JsonText>::KEY_LIMIT_MAX;
+    let count = text.parse().ok().filter(|count| (least..=most).contains(count));
+    count.ok_or_else(|| format!("write a count from {least} to {most}"))
 }
 
 fn setting<T>(

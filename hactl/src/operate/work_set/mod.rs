@@ -244,10 +244,12 @@ impl Set {
             None => state_of(&status),
         };
         let as_json = operator.settings.flags.json;
+        let time = |time: Option<Timestamp>| time.map(|time| output::time(time.as_millis()));
         let object = json!({
-            "id": id, "state": state, "due": due.map(|due| output::time(due.as_millis())), "reason": seen.reason(),
+            "id": id, "state": state, "due": time(due), "reason": seen.reason(),
             "attempts": seen.attempts(), "failures": seen.failures(), "priority": seen.priority(),
-            "headers": seen.headers(),
+            "headers": seen.headers(), "abandonments": seen.abandonments(),
+            "added": time(seen.added()), "started": time(seen.started()), "ended": time(seen.ended()),
         });
         let mut fields = fields_of(if as_json { output::versioned(object) } else { object });
         fields.extend(seen.key().map(|key| ("key".into(), json_text::of(&key.into()))));
@@ -324,7 +326,10 @@ pub(super) fn hindrance(info: &WorkSetInfo) -> Option<String> {
         .blocked_keys
         .first()
         .map(|it| format!("the dead letter {:?} blocks the key {:?}", it.id, it.key));
-    blocked.or_else(|| info.interrupted_keys.first().map(interruption))
+    let paused = info.limited_keys.iter().find(|it| it.limit == 0 && it.waiting > 0);
+    blocked
+        .or_else(|| info.interrupted_keys.first().map(interruption))
+        .or_else(|| paused.map(|it| format!("the key {:?} is paused", it.key)))
 }
 
 pub(super) fn interruption(InterruptedKey { key, id, worker, .. }: &InterruptedKey) -> String {
