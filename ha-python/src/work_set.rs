@@ -210,6 +210,26 @@ impl WorkSet {
         Ok(Operation::of(async move { set.set_dead_retention(time).await }))
     }
 
+    fn set_outage_tolerance(&self, time: Option<Duration>) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        Ok(Operation::of(async move { set.set_outage_tolerance(time).await }))
+    }
+
+    fn set_key_limit(&self, key: String, most: Option<u32>) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        Ok(Operation::of(async move { set.set_key_limit(&key, most).await }))
+    }
+
+    fn set_default_key_limit(&self, most: u32) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        Ok(Operation::of(async move { set.set_default_key_limit(most).await }))
+    }
+
+    fn key_limits(&self) -> Result<Operation> {
+        let set = self.0.get()?.clone();
+        Ok(Operation::of(async move { set.key_limits().await.map(Data::of) }))
+    }
+
     fn get(&self, id: String) -> Result<Operation> {
         let set = self.0.get()?.clone();
         Ok(Operation::of(async move { set.get(&id).await?.as_ref().map(seen).transpose() }))
@@ -293,6 +313,9 @@ fn seen(item: &Seen<Json>) -> Result<Data, Error> {
         "reason": item.reason(),
         "priority": item.priority(),
         "due": item.due(),
+        "added": item.added(),
+        "started": item.started(),
+        "ended": item.ended(),
         "attempts": item.attempts(),
         "failures": item.failures(),
         "abandonments": item.abandonments(),

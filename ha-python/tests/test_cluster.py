@@ -7,7 +7,7 @@ import pytest
 
 import hatk
 import hatk.testing
-from support import PATIENCE, in_thread, on_asyncio
+from support import PATIENCE, in_thread, on_asyncio, until
 
 
 def test_a_crashed_node_loses_its_grants_and_releases_nothing(hatk_cluster):
@@ -60,6 +60,27 @@ def test_an_outage_keeps_a_result_and_counts_against_no_item(hatk_cluster):
     assert mails.wait_for("quick", timeout=PATIENCE).result == "sent"
     item = mails.get("slow")
     assert (item.abandonments, [attempt.end for attempt in item.history]) == (0, ["outage"])
+
+
+def test_a_handler_outlasts_an_outage_within_the_tolerance(hatk_cluster):
+    a, b = hatk_cluster.connect("a", ttl=1), hatk_cluster.connect("b")
+    deployments = b.work_set("deployments")
+    deployments.set_outage_tolerance("5m")
+    assert deployments.limits().outage_tolerance.total_seconds() == 300
+    deployments.add("shop")
+
+    def deploy(attempt):
+        hatk_cluster.cut("a")
+        until(lambda: "worker-away" in str(b.inspect.problems()))
+        was_valid = attempt.is_valid
+        hatk_cluster.heal("a")
+        return was_valid
+
+    runner = in_thread(lambda: a.work_set("deployments").run(deploy))
+    assert deployments.wait_for("shop", timeout=PATIENCE).result is True
+    assert deployments.get("shop").attempts == 1
+    a.stop(PATIENCE)
+    runner.result(PATIENCE)
 
 
 @on_asyncio

@@ -156,3 +156,26 @@ def test_bad_text_is_refused_with_its_cause(local):
         work.add("caf\udce9.txt")
     with pytest.raises(TypeError, match="the header 'retries' is a str, not int"):
         work.add("a", headers={"retries": 3})
+
+
+def test_a_key_runs_up_to_its_limit_and_zero_pauses_it(local):
+    node = local.open()
+    work = node.work_set("executions")
+    work.enable_keys("skip")
+    work.set_default_key_limit(2)
+    work.set_key_limit(7, 0)
+    with pytest.raises(hatk.InvalidInput, match="250"):
+        work.set_key_limit("deploy", 251)
+    assert (work.limits().default_key_limit, work.key_limits()) == (2, {"7": 0})
+    work.add_all([*(hatk.Item(id, key="deploy") for id in "abc"), hatk.Item("d", key=7)])
+    first, second = work.next(PATIENCE), work.next(PATIENCE)
+    assert (first.id, second.id, work.claim(5)) == ("a", "b", [])
+    assert node.inspect.work_set("executions")["limited_keys"] == [
+        {"key": "7", "limit": 0, "running": 0, "waiting": 1},
+        {"key": "deploy", "limit": 2, "running": 2, "waiting": 1},
+    ]
+    work.set_key_limit(7, None)
+    work.next(PATIENCE).complete()
+    done = work.get("d")
+    assert done.added <= done.started <= done.ended
+    assert (work.get("c").started, work.get("c").ended) == (None, None)

@@ -104,6 +104,12 @@ class StoredItem(Status):
     history: tuple[PastAttempt, ...] = ()
     """Up to five attempts that did not complete it, the newest first."""
     key: Optional[str] = None
+    added: Optional[datetime] = None
+    """When it was added, replaced or redriven. ``None`` if an earlier release has written it."""
+    started: Optional[datetime] = None
+    """When the attempt began that has completed it."""
+    ended: Optional[datetime] = None
+    """When it was completed or cancelled, or became a dead letter."""
 
 
 def dead_letter_filter(

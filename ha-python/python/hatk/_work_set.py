@@ -57,6 +57,9 @@ class Limits:
     dead_retention: Optional[timedelta]
     keys: Optional[Literal["block", "skip"]] = None
     """What a dead letter does to its key, or ``None`` if the work-set has no keys."""
+    default_key_limit: int = 1
+    """How many items of a key run at once, unless the key has a limit of its own."""
+    outage_tolerance: Optional[timedelta] = None
 
 
 class WorkSet(Handle[M]):
@@ -296,15 +299,20 @@ class WorkSet(Handle[M]):
     async def limits(self) -> Limits:
         """Reads the stored limits."""
         facts = await self._call(self._set.settings())
-        millis = facts.get("dead_retention_ms")
-        retention = None if millis is None else timedelta(milliseconds=millis)
         return Limits(
-            facts.get("max_running"), facts.get("rate_limit"), retention, facts.get("keys")
+            max_running=facts.get("max_running"),
+            rate_limit=facts.get("rate_limit"),
+            dead_retention=_time(facts.get("dead_retention_ms")),
+            keys=facts.get("keys"),
+            default_key_limit=facts.get("default_key_limit", 1),
+            outage_tolerance=_time(facts.get("outage_tolerance_ms")),
         )
 
     @waits
     async def enable_keys(self, on_dead_letter: Literal["block", "skip"] = _BLOCK) -> None:
-        """Lets items have a ``key``. Items of one key run one at a time, in the order of addition.
+        """Lets items have a ``key``. Items of one key start in the order of their additions.
+
+        They run one at a time, unless `set_key_limit` allows more.
 
         Call it at each start. It raises `Conflict` if the work-set already has items that were
         added without keys, even done ones.
@@ -336,6 +344,41 @@ class WorkSet(Handle[M]):
         """Deletes each dead letter after this time. With ``None`` they are kept."""
         await self._call(self._set.set_dead_retention(span(time)))
 
+    @waits
+    async def set_outage_tolerance(self, time: Duration | None) -> None:
+        """Lets handlers go on for this long after an outage has ended their worker's session.
+
+        Their claims continue in the next session. In return, the items of a lost host wait for
+        this time, and so does the work-set after a rollback of the store. ``None`` turns it off.
+
+        Raises `Conflict` while a process of a release without this setting uses the work-set.
+        """
+        await self._call(self._set.set_outage_tolerance(span(time)))
+
+    @waits
+    async def set_key_limit(self, key: ItemId, most: int | None) -> None:
+        """Lets ``most`` items of ``key`` run at once, up to 250. Call `enable_keys` first.
+
+        Zero pauses the key, and ``None`` gives it the default. Running items continue.
+
+        Raises `Conflict` while a process of a release without such limits uses the work-set.
+        """
+        await self._call(self._set.set_key_limit(id_text(key), most and whole("a limit", most)))
+
+    @waits
+    async def set_default_key_limit(self, most: int) -> None:
+        """Sets the limit of the keys that have none from `set_key_limit`. At first it is 1."""
+        await self._call(self._set.set_default_key_limit(whole("a limit", most)))
+
+    @waits
+    async def key_limits(self) -> dict[str, int]:
+        """Reads the limits that `set_key_limit` has stored."""
+        return dict(await self._call(self._set.key_limits()))
+
+
+def _time(millis: int | None) -> timedelta | None:
+    return None if millis is None else timedelta(milliseconds=millis)
+
 
 def _stats(facts: dict[str, int]) -> Stats:
     return Stats(facts["ready"], facts["claimed"], facts["done"], facts["dead"])
@@ -348,7 +391,8 @@ def _status(facts: dict[str, Any]) -> Status:
 def _stored(facts: dict[str, Any]) -> StoredItem:
     status = _status(facts.pop("status"))
     facts["payload"] = json.loads(facts["payload"] or "null")
-    facts["due"] = facts["due"] and moment(facts["due"])
+    for time in ("due", "added", "started", "ended"):
+        facts[time] = facts[time] and moment(facts[time])
     facts["history"] = tuple(
         PastAttempt(**{**attempt, "time": moment(attempt["time"])}) for attempt in facts["history"]
     )
