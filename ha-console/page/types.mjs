@@ -250,7 +250,8 @@
  * @typedef {object} WorkSetDetails
  * @property {WorkSetWorker[]} workers
  * @property {{max_running: number | null, rate_limit: string | null, dead_retention_ms: number | null,
- *   keys?: string} | null} settings
+ *   keys?: string, default_key_limit?: number, outage_tolerance_ms?: number} | null} settings
+ * @property {{key: string, limit: number, running: number, waiting: number}[]} [limited_keys]
  * @property {{key: string, id: string}[]} [blocked_keys]
  * @property {{key: string, id: string, worker: WorkSetWorker}[]} [interrupted_keys]
  */

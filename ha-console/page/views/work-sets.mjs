@@ -104,6 +104,7 @@ export function detail(name) {
         ["Done and remembered", number(workSet.done)],
         ["Workers", number(workSet.workers)],
       ]),
+      limitedKeysCard(name),
       blockedKeysCard(name),
       interruptedKeysCard(name),
       keptItemsCard(name),
@@ -144,6 +145,19 @@ function trend(title, figure, series, values) {
 
 /** @type {(name: string) => {value?: WorkSetDetails | null, error?: string}} */
 const details = (name) => lookUp("work-set", { name }, 5 * SECOND);
+
+/** @param {string} name */
+function limitedKeysCard(name) {
+  const keys = details(name).value?.limited_keys ?? [];
+  /** @type {Column<(typeof keys)[number]>[]} */
+  const columns = [
+    ["Key", ({ key }) => key],
+    ["Limit", ({ limit }) => (limit === 0 ? "paused" : number(limit)), "number"],
+    ["Running", ({ running }) => number(running), "number"],
+    ["Waiting", ({ waiting }) => number(waiting), "number"],
+  ];
+  return keys.length > 0 && card("Limited keys", table(keys, columns, { none: "", key: ({ key }) => key }));
+}
 
 /** @param {string} name */
 function blockedKeysCard(name) {
@@ -199,6 +213,8 @@ function settings(name) {
       "A dead letter",
       stored.keys === "block" ? "blocks its key" : "does not block its key",
     ],
+    stored?.default_key_limit !== undefined && ["Most running for a key", stored.default_key_limit],
+    stored?.outage_tolerance_ms !== undefined && ["Outage tolerance", span(stored.outage_tolerance_ms)],
     [
       "Dead letters are kept",
       stored?.dead_retention_ms ? `for ${span(stored.dead_retention_ms)}` : "for good",

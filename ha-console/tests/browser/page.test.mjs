@@ -279,6 +279,14 @@ describe("the page", { concurrency: 3 }, () => {
     await shows(region(page, "Items"), /step-1.*step-2/);
   });
 
+  test("shows what runs and waits for a limited key", {}, async (page, scene) => {
+    const steps = items({ a: { hang: true }, b: { hang: true }, c: {}, d: {}, e: {} });
+    await scene.play("add", { node: "api", name: "deployments", items: steps, key: "shop", limit: 2 });
+    await scene.begin("worker", "work", "deployments", { millis: 0 });
+    await visit(page, "Work-sets", "deployments");
+    await shows(row(region(page, "Limited keys"), "shop"), /shop\s*2\s*2\s*3/);
+  });
+
   test("stays usable with eight pages of one browser", {}, async (page, scene) => {
     await scene.play("add", { node: "api", name: "mails", items: items({ "order-1": {} }) });
     const context = await stage.browser.newContext();

@@ -67,6 +67,8 @@ pub(crate) enum Step {
         items: BTreeMap<String, (Value, u64, BTreeMap<String, String>)>,
         /// The key shared by all these items.
         key: Option<String>,
+        /// The limit of that key.
+        limit: Option<u32>,
     },
     /// The session of the node ends, and the node releases nothing.
     Kill {
@@ -179,15 +181,16 @@ impl Scene {
             }
             Step::Hold { node, names } => self.node(&node).await?.hold(names).await?,
             Step::Stop { node, name } => drop(self.node(&node).await?.tasks.remove(&name)),
-            Step::Add { node, name, items, key } => {
+            Step::Add { node, name, items, key, limit } => {
                 let items = items.into_iter().map(|(id, (payload, seconds, headers))| {
                     let item = key.iter().fold(Item::new(id, payload).headers(headers), Item::key);
                     if seconds > 0 { item.after(Duration::from_secs(seconds)) } else { item }
                 });
                 let items: Vec<_> = items.collect();
                 let work = self.node(&node).await?.coordinator.work_set(&name)?;
-                if key.is_some() {
+                if let Some(key) = &key {
                     work.enable_keys(OnDeadLetter::Block).await?;
+                    work.set_key_limit(key, limit).await?;
                 }
                 work.add_all(items).await?;
             }
