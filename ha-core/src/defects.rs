@@ -190,8 +190,6 @@ defects! {
     HeirUnrecorded,
     /// A claim ends with its session although its work-set has a tolerance.
     ToleranceIgnored,
-    /// A node whose workers crash takes suspects beside a node whose workers do not.
-    CrashesForgotten,
 
     // The keys of work-sets.
     /// A key has more turns than its limit.
@@ -432,6 +430,8 @@ defects! {
     // Sick nodes.
     /// A worker that fails everything claims as fast as it can.
     SickWorkerTakesAll,
+    /// A node whose workers crash takes suspects beside a node whose workers do not.
+    CrashesForgotten,
     /// A worker that fails everything is held back even if all others fail too.
     AllWorkersHeldBack,
     /// A worker that is held back never claims again.

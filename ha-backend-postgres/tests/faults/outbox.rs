@@ -14,6 +14,7 @@ pub(crate) const TESTS: &[Test] = ha_conformance::tests!("transactions::outbox",
     a_library_call_does_not_overtake_the_rows_of_its_key,
     a_key_with_many_rows_holds_up_no_other,
     an_item_with_a_key_is_completed_in_a_transaction,
+    a_row_takes_a_free_place_of_its_key,
     bad_keys_and_reserved_names_are_refused,
     a_row_whose_work_set_has_lost_its_keys_becomes_a_dead_letter,
     an_urgent_row_passes_a_bulk,
@@ -131,6 +132,24 @@ async fn an_item_with_a_key_is_completed_in_a_transaction() {
     assert!(again.id() == "a1" && !complete(&database, &again, "2").await);
     assert!(again.complete(&()).await.unwrap().is_applied());
     assert_eq!(one_by_one(&jobs, 1).await, ["a2"]);
+}
+
+async fn a_row_takes_a_free_place_of_its_key() {
+    let server = shop();
+    let (worker, database) = (node(&server.url(), "worker", LONG).await, client(&server.url()).await);
+    let jobs = jobs(&worker);
+    jobs.enable_keys(OnDeadLetter::Block).await.unwrap();
+    jobs.set_key_limit("k", Some(2)).await.unwrap();
+    sql(&server, &bulk("a", 1, ", key => 'k'"));
+    let _first = soon("an item is claimed", jobs.next(9)).await.unwrap();
+    sql(&server, &bulk("b", 2, ", key => 'k'"));
+    let second = soon("another one runs beside it", jobs.next(9)).await.unwrap().remove(0);
+    assert!(second.id() == "b1" && jobs.claim(9).await.unwrap().is_empty());
+    assert!(complete(&database, &second, "1").await);
+    assert!(second.complete(&()).await.unwrap().is_applied());
+    assert_eq!(one_by_one(&jobs, 1).await, ["b2"]);
+    let done = jobs.get("b2").await.unwrap().unwrap();
+    assert!(done.added().is_some() && done.added() <= done.started());
 }
 
 async fn bad_keys_and_reserved_names_are_refused() {

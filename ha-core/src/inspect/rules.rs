@@ -270,9 +270,10 @@ fn judge_hindrances(samples: &Samples, found: &mut Findings<'_>) {
         );
         found.add(Cause::Recovering, None, message);
     }
-    if let Some(wait) = samples.wait_for_vanished {
-        let message =
-            format!("leaves the items of a vanished worker alone for its outage tolerance of {wait:?}");
+    if let Some((wait, id)) = &samples.wait_for_vanished {
+        let message = format!(
+            "leaves the items of a vanished worker, such as {id}, alone for its outage tolerance of {wait:?}"
+        );
         found.add(Cause::WorkerAway, None, message);
     }
     if !samples.crashing_workers.is_empty() {

@@ -90,7 +90,7 @@ impl<T> WorkSet<T> {
     ///
     /// # Guarantees
     /// * At most `most` items of the key have a valid claim. After a change, the items that are claimed
-    ///   continue, and further claims follow the new limit.
+    ///   continue, and further claims follow the new limit. A higher one applies once a worker runs an item of the key.
     /// * The items of a key get their first claims in the order of their additions.
     /// * An item that waits for its key is not claimed. So it takes no place in a worker, and its
     ///   [deadline](Self::deadline) does not run.
@@ -181,7 +181,7 @@ impl<T> WorkSet<T> {
         }
         if !fields.has_keys() {
             let reason = "it has no keys; first call `enable_keys`, or run `hactl work-set configure` with \
-                          `--keys skip`";
+                          `--keys block` or `--keys skip`";
             return Err(self.error(ErrorKind::InvalidInput, LIMIT, reason));
         }
         Ok(fields.0.get(Fields::KEY_LIMITS).and_then(Value::as_object).cloned().unwrap_or_default())

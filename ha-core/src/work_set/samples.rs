@@ -38,8 +38,8 @@ pub(crate) struct Samples {
     pub(crate) paused_keys: Vec<String>,
     /// The outage tolerance, if workers have to wait for it after a rollback.
     pub(crate) wait_after_rollback: Option<Duration>,
-    /// The longest tolerance among the claims of vanished workers.
-    pub(crate) wait_for_vanished: Option<Duration>,
+    /// The longest tolerance among the claims of vanished workers, and the id of such an item.
+    pub(crate) wait_for_vanished: Option<(Duration, Name)>,
     pub(crate) crowds: Vec<Crowd>,
     pub(crate) has_unreadable_settings: bool,
     /// The nodes of the workers that should claim an item, and do not.
@@ -147,15 +147,20 @@ async fn read_conditions(
     Ok(())
 }
 
-async fn wait_for_vanished(reading: &Reading, layout: &Layout) -> Result<Option<Duration>, Error> {
+async fn wait_for_vanished(reading: &Reading, layout: &Layout) -> Result<Option<(Duration, Name)>, Error> {
     let lists = reading.all(&layout.claims).await?;
     let workers = reading.all(&layout.workers).await?;
     let is_there = |name: Name| workers.iter().any(|worker| *worker.key().name() == name);
-    let is_awaited = |list: &&Entry| {
-        let bundle = Bundle::decode(list.value()).unwrap_or_default();
-        !bundle.has_left && !bundle.holder(list.key().name()).is_some_and(is_there)
+    let awaited = |list: &Entry| {
+        let name = list.key().name();
+        let bundle = Bundle::decode(list.value()).filter(|bundle| !bundle.has_left)?;
+        if bundle.holder(name).is_some_and(is_there) {
+            return None;
+        }
+        let (_, id) = bundle.items().next()?;
+        Some((tolerance_of(name)?, id.clone()))
     };
-    Ok(lists.iter().filter(is_awaited).filter_map(|list| tolerance_of(list.key().name())).max())
+    Ok(lists.iter().filter_map(awaited).max())
 }
 
 /// Estimates the number of lists from the first ones. It reads none while the items are few.

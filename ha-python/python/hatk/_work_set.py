@@ -36,6 +36,7 @@ class _Default(str):
 
 
 _BLOCK = cast('Literal["block"]', _Default("block"))
+_KEY_LIMIT_MAX = 250
 
 
 @dataclass(frozen=True)
@@ -363,12 +364,13 @@ class WorkSet(Handle[M]):
 
         Raises `Conflict` while a process of a release without such limits uses the work-set.
         """
-        await self._call(self._set.set_key_limit(id_text(key), most and whole("a limit", most)))
+        most = most and whole("a limit", most, most=_KEY_LIMIT_MAX)
+        await self._call(self._set.set_key_limit(id_text(key), most))
 
     @waits
     async def set_default_key_limit(self, most: int) -> None:
         """Sets the limit of the keys that have none from `set_key_limit`. At first it is 1."""
-        await self._call(self._set.set_default_key_limit(whole("a limit", most)))
+        await self._call(self._set.set_default_key_limit(whole("a limit", most, 1, _KEY_LIMIT_MAX)))
 
     @waits
     async def key_limits(self) -> dict[str, int]:

@@ -153,6 +153,7 @@ impl Defect {
             Bug::TokensPileUp | Bug::PagedTokenForgotten => Some((Subject::Sick, 49)),
             Bug::PartitionsWaitForBudget | Bug::NewcomersStarveOthers => Some((Subject::Sick, 55)),
             Bug::SickWorkerWinsRetries => Some((Subject::Sick, 56)),
+            Bug::CrashesForgotten => Some((Subject::Sick, 115)),
             Bug::HungWorkBarsItsNumber => Some((Subject::Sick, 104)),
             Bug::FailingLeadersAreWell => Some((Subject::Sick, 183)),
             Bug::WithdrawnWishObeyed => Some((Subject::Steering, 44)),
@@ -163,8 +164,9 @@ impl Defect {
             Bug::DroppedClaimKept | Bug::DeadWorkersKept => Some((Subject::Work, 30)),
             Bug::NamedMeansOpen => Some((Subject::Work, 49)),
             Bug::ForgottenClaimsKept => Some((Subject::Work, 104)),
-            Bug::OutageCounted => Some((Subject::Workers, 22)),
-            Bug::LateResultStored => Some((Subject::Workers, 174)),
+            Bug::LateResultStored => Some((Subject::Work, 94)),
+            Bug::OutageCounted => Some((Subject::Workers, 43)),
+            Bug::LostClaimNotAwaited => Some((Subject::Workers, 158)),
             _ => None,
         }
     }

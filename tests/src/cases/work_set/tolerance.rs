@@ -32,6 +32,7 @@ crate::case::cases! {
     an_item_that_waits_for_its_worker_is_a_problem { guarantee: "G421", needs: [COLLECTIONS] }
     only_this_work_set_waits_after_a_rollback { guarantee: "G422", needs: [CUT, RECONCILIATION] }
     an_operator_can_end_the_wait_after_a_rollback { guarantee: "G422", needs: [RECONCILIATION] }
+    setting_a_lost_tolerance_again_does_not_end_the_wait { guarantee: "G422", needs: [RECONCILIATION] }
     an_earlier_release_is_refused_and_kept_out { guarantee: "G423", needs: [COLLECTIONS] }
     the_setting_is_stored_and_has_a_limit { guarantee: "G420" }
 }
@@ -119,9 +120,13 @@ async fn a_lost_reply_does_not_end_the_claim(cx: Context) {
     let (node, other) = (cx.mortal_node(CUT_OFF).await, cx.node("other").await);
     add(&tolerant(&other, HOUR).await, 1).await;
     let claim = take(&work(&node)).await;
-    lose_session(&cx).await;
-    script_commits(&cx, CUT_OFF, &[CommitFault::LoseReply; 12]).await;
-    resume(&cx, &claim).await;
+    // One of the first commits of a session lets the claim continue.
+    for earlier in 0..5 {
+        lose_session(&cx).await;
+        let faults = [vec![CommitFault::Pass; earlier], vec![CommitFault::LoseReply]].concat();
+        script_commits(&cx, CUT_OFF, &faults).await;
+        resume(&cx, &claim).await;
+    }
     assert!(claim.complete(&7).await.unwrap().is_applied());
 }
 
@@ -281,6 +286,20 @@ async fn an_operator_can_end_the_wait_after_a_rollback(cx: Context) {
     cx.not_within("the item is claimed", cx.ttl() * 3, next.as_mut()).await;
     work.set_outage_tolerance(None).await.unwrap();
     cx.within("the item is claimed", 20, next).await.unwrap();
+}
+
+async fn setting_a_lost_tolerance_again_does_not_end_the_wait(cx: Context) {
+    let node = cx.node("node").await;
+    let work = work(&node);
+    add(&work, 1).await;
+    cx.inject(Fault::Record).await;
+    work.set_outage_tolerance(Some(HOUR)).await.unwrap();
+    let forgotten = take(&work).await;
+    cx.inject(Fault::Forget(cx.ttl())).await;
+    cx.within("the claim is lost", 20, forgotten.lost()).await;
+    cx.until("the hold ends", 20, async || !node.health().recovering).await;
+    work.set_outage_tolerance(Some(HOUR)).await.unwrap();
+    cx.not_within("the item is claimed", cx.ttl() * 2, work.next(1)).await;
 }
 
 async fn an_earlier_release_is_refused_and_kept_out(cx: Context) {

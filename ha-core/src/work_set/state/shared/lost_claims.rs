@@ -56,8 +56,8 @@ impl LostClaims {
         let Some(since) = &mut self.since else { return };
         *since = hold.map_or(*since, |until| until.max(*since));
         let tolerance = control.settings().outage_tolerance;
-        // An operator who changes the setting during the wait changes the wait.
-        if control.is_known() && self.seen.replace(tolerance).is_some_and(|seen| seen != tolerance) {
+        // An operator who lowers the setting shortens the wait. A service that restores a lost setting does not.
+        if control.is_known() && self.seen.replace(tolerance).is_some_and(|seen| tolerance < seen) {
             self.earlier = None;
         }
         let stored = if control.generation() < self.generation { tolerance } else { None };
