@@ -1,4 +1,4 @@
-//! Lints all Python files, and type-checks those that are not tests.
+//! Lints all Python files, type-checks those that are not tests, and tests the scripts of the examples.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -40,6 +40,8 @@ pub(crate) fn run(workspace: &Workspace) -> Result<Verdict, Failure> {
     let mut for_macos = tool("mypy", hatk::FOLDER);
     for_macos.env("MYPY_CACHE_DIR", environment.0.join("cache-darwin"));
     command::run(for_macos.args(["--strict", "--platform=darwin", "python/hatk"]))?;
+    let mut pytest = tool("python", "examples/deploy/tests");
+    command::run(pytest.args(["-B", "-m", "pytest", "--quiet", "-p", "no:cacheprovider"]))?;
     Ok(Verdict::Passed)
 }
 

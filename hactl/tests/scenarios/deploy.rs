@@ -8,10 +8,11 @@ use rustix::process::Signal;
 use crate::site::{Running, Site, is_running, text};
 
 crate::scenarios! {
-    each_sensor_of_stackstorm_runs_once_and_a_new_one_disturbs_none on FILE,
-    a_sensor_that_ends_is_reported_unless_its_pack_has_changed on FILE,
-    stackstorm_converts_from_hashes_to_names_host_by_host on FILE,
-    the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang on FILE,
+    each_sensor_of_stackstorm_runs_once_and_a_new_one_disturbs_none on FILE needs ["python3"],
+    a_sensor_that_keeps_ending_moves_and_is_reported_unless_it_has_changed on FILE needs ["python3"],
+    stackstorm_converts_from_hashes_to_names_host_by_host on FILE needs ["python3"],
+    the_timers_of_stackstorm_fire_again_after_a_broker_outage on FILE needs ["python3"],
+    a_version_of_the_packs_keeps_the_files_of_users on FILE needs ["python3", "rsync"],
     a_failed_version_of_the_packs_leaves_no_rule_and_names_its_reason on FILE needs ["python3", "rsync"],
     published_packs_outlive_their_box_and_a_late_box_waits_for_them on FILE needs ["python3", "rsync"],
     congress_has_one_datasource_node_and_haproxy_accepts_its_engines on FILE needs ["haproxy"],
@@ -21,6 +22,8 @@ crate::scenarios! {
 }
 
 const STACKSTORM: &str = include_str!("../../../examples/deploy/stackstorm/st2.toml");
+const CHATOPS: &str = include_str!("../../../examples/deploy/stackstorm/st2-chatops.toml");
+const PACKS: &str = include_str!("../../../examples/deploy/stackstorm/st2-packs.toml");
 const CONGRESS: &str = include_str!("../../../examples/deploy/congress/congress.toml");
 
 /// The task for the sensors in copies of `st2.toml` that have numbered partitions.
@@ -61,7 +64,7 @@ fn install(site: &Site, file: &str, programs: &[&str]) {
         _ => Some(line),
     };
     let file = file.lines().filter_map(adapt).collect::<Vec<_>>().join("\n");
-    let probes = ["st2-ha ", "st2-packs check", "congress-probe ", "cloudify-probe "];
+    let probes = ["congress-probe ", "cloudify-probe "];
     let file = probes.iter().fold(file, |file, probe| {
         file.replace(probe, &format!("$SITE/probe {}", probe.split_once(' ').unwrap().1))
     });
@@ -87,16 +90,36 @@ fn running(site: &Site) -> Vec<String> {
     site.lines("runs").iter().filter_map(runs).collect()
 }
 
+/// Leaves to the real `st2-ha` what needs no module of StackStorm.
+const ST2_HA: &str = r#"#!/bin/sh
+case $1 in
+    sensor | garbage-collector | restart) exec python3 $SITE/st2-ha.py "$@" ;;
+    servers) exec $SITE/probe ${2:-servers} ;;
+    timers) exec $SITE/opt/stackstorm/st2/bin/st2timersengine ;;
+    *) echo $1 >>$SITE/$1; exec sleep 3600 ;;
+esac
+"#;
+
+/// Stands for `st2-ha watch`. The answer stays fresh, because its time is in the future.
+fn answer_as_watcher(site: &Site, problem: &str) {
+    site.write("state/servers", problem);
+    site.ok("touch -d tomorrow state/servers");
+}
+
 fn install_stackstorm(site: &Site) {
+    let place = |text: &str| {
+        let text = text.replace("/run/st2-ha", "$SITE/state").replace("/etc/", "$SITE/etc/");
+        text.replace("st2-ha servers", "$SITE/st2-ha servers").replace("= \"st2-ha ", "= \"$SITE/st2-ha ")
+    };
+    let script = place(include_str!("../../../examples/deploy/stackstorm/st2-ha.py"));
+    site.write("st2-ha.py", &script.replace("/opt/", "$SITE/opt/"));
+    write_program(site, "st2-ha", ST2_HA);
+    site.ok("mkdir state");
+    answer_as_watcher(site, "");
     let programs = ["timersengine", "garbagecollector", "sensorcontainer"];
     let [timers, garbage, sensors] = programs.map(|name| format!("opt/stackstorm/st2/bin/st2{name}"));
-    write_program(site, "bin/st2-ha", "#!/bin/sh\necho $1 >>$SITE/$1\nexec sleep 3600\n");
-    let mut file = STACKSTORM.replace("/var/lib/st2-packs/", "$SITE/").replace("st2-packs exec ", "");
-    for command in ["recover", "list-sensors"] {
-        file =
-            file.replace(&format!("\"st2-ha {command}\""), &format!(r#"["$SITE/bin/st2-ha", "{command}"]"#));
-    }
-    install(site, &file, &[&timers, &garbage, &sensors, "opt/stackstorm/chatops/bin/hubot", "bin/st2-packs"]);
+    let programs = [&*timers, &garbage, &sensors, "opt/stackstorm/chatops/bin/hubot"];
+    install(site, &place(&[STACKSTORM, CHATOPS].concat()), &programs);
 }
 
 /// Stands for `st2-ha list-sensors`.
@@ -133,15 +156,24 @@ fn each_sensor_of_stackstorm_runs_once_and_a_new_one_disturbs_none(site: &Site) 
     site.wait("the take-over", || is_whole(&all));
 }
 
-fn a_sensor_that_ends_is_reported_unless_its_pack_has_changed(site: &Site) {
+fn a_sensor_that_keeps_ending_moves_and_is_reported_unless_it_has_changed(site: &Site) {
     install_stackstorm(site);
-    // For five starts, this signals its loop as `st2-ha restart` does.
-    let container = "#!/bin/sh\necho >>$SITE/starts\n[ $(wc -l <$SITE/starts) -gt 5 ] || kill -HUP $PPID\n";
-    write_program(site, "opt/stackstorm/st2/bin/st2sensorcontainer", container);
     site.ok("hactl --require processes partitions add sensors a.Brief");
     let _a = site.start("a", "hactl --require processes serve");
-    site.wait_for_text("a.log", "starts again in");
-    assert!(site.lines("starts").len() > 5, "a restart for a new pack has counted as a failure");
+    for starts in 1..=3 {
+        site.wait("a start", || count(site, "a.Brief") == (starts, 1));
+        site.ok("./st2-ha restart a");
+    }
+    site.wait("a start", || count(site, "a.Brief") == (4, 1));
+    assert!(!site.read("a.log").contains("has failed"), "a restart for a change has counted as a failure");
+
+    let _b = site.start("b", "hactl --require processes serve");
+    let failing = "#!/bin/sh\n[ $(wc -l <$SITE/failures) = 3 ] && exec sleep 3600\necho >>$SITE/failures\n";
+    site.write("failures", "");
+    site.ok("rm opt/stackstorm/st2/bin/st2sensorcontainer");
+    write_program(site, "opt/stackstorm/st2/bin/st2sensorcontainer", failing);
+    site.ok("./st2-ha restart a.Brief");
+    site.wait_for_text("b.log", "granted partition a.Brief");
     let status = || text(&site.run("hactl --require processes status --check").stdout);
     site.wait("the report", || status().contains("a.Brief"));
 }
@@ -175,48 +207,47 @@ fn stackstorm_converts_from_hashes_to_names_host_by_host(site: &Site) {
 }
 
 /// The real timers engine survives a broker outage, but never fires again.
-fn the_timers_of_stackstorm_fire_again_after_a_broker_outage_or_a_hang(site: &Site) {
+fn the_timers_of_stackstorm_fire_again_after_a_broker_outage(site: &Site) {
     install_stackstorm(site);
     list_sensors(site);
-    write_program(site, "bin/st2-packs", "#!/bin/sh\n");
-    site.write("no-check", "");
+    site.ok("touch no-packs no-servers");
     let _a = site.start("a", "hactl --require processes serve");
-    site.wait("the timers", || count(site, "timersengine") == (1, 1));
+    site.wait("the timers, on the watcher's word", || count(site, "timersengine") == (1, 1));
     site.wait_for_text("a.log", "of \"sensors\" fails");
     assert_eq!(count(site, "sensorcontainer"), (0, 0), "a host without the packs takes no sensors");
-    fs::remove_file(site.path("no-check")).unwrap();
-    site.ok("hactl --require processes rollout publish packs v1");
+    site.ok("rm no-packs");
     site.wait("all is well", || is_well(site));
     site.wait_for_text("recover", "recover");
 
-    site.write("no-servers", "");
+    answer_as_watcher(site, "the broker is away");
     site.wait("the stop", || count(site, "timersengine") == (1, 0) && !is_well(site));
     assert_eq!(site.lines("recover"), ["recover"], "the other services are watched throughout");
-    site.ok("rm -f passed-timers no-servers");
-    site.wait("one new engine", || count(site, "timersengine") == (2, 1) && is_well(site));
-
-    // Until its first success, a probe may fail for all of `probe_start`.
-    site.wait("its first probe", || site.path("passed-timers").exists());
-    site.write("no-timers", "");
-    site.wait("the probe replaces a silent engine", || count(site, "timersengine").0 == 3);
+    site.ok("rm no-servers state/servers");
+    site.wait("one new engine, also without a watcher", || count(site, "timersengine") == (2, 1));
+    assert!(!is_well(site), "the status has to show that the watcher is missing");
+    answer_as_watcher(site, "");
+    site.wait("all is well", || is_well(site));
 }
 
-/// Registers as the real `st2ctl` does: it starts a sensor only if the virtualenv exists, adds
-/// rules until it meets a broken file, and deletes none. It waits while the host has a file `slow`.
-const ST2CTL: &str = r#"#!/bin/sh
+/// Stands for `st2-ha`. A registration starts a sensor only if the virtualenv exists, and adds rules
+/// until it meets a broken file. It waits while the host has a file `slow`.
+const RECORDS: &str = r#"#!/bin/sh
 cd "${0%/*}"; mkdir -p ../rules
+[ $1 = records ] || echo "$@" >>commands
+[ "$1 $2" = "records register" ] || exit 0
 while [ -e slow ]; do sleep 0.1; done
-for pack in $(ls packs); do
+for pack in $(ls $3); do
     [ -d virtualenvs/$pack ] || echo $pack >>../sensors-not-started
     touch ../rules/$pack
     [ -e packs/$pack/broken ] && { printf 'ValueError: a broken alias\ndone\n'; exit 1; }
 done
-exit 0
+for rule in $(ls ../rules); do [ -e $3/$rule ] || rm -f ../rules/$rule; done
 "#;
 
-const PRUNE: &str = r#"#!/bin/sh
-cd "${0%/*}"; echo "$@" >>commands
-for rule in $(ls ../rules); do [ -e packs/$rule ] || rm -f ../rules/$rule; done
+/// Stands for `st2-register-content`.
+const BUILD: &str = r#"#!/bin/sh
+cd "${0%/*}"; echo $3 ${5##*/} >>builds
+install -D /dev/null virtualenvs/${5##*/}/bin/python
 "#;
 
 /// Starts the recipe's rollout on a host whose paths are all under the directory `name`.
@@ -235,15 +266,11 @@ fn start_packs(site: &Site, name: &str) -> Running {
         .replace("socket.gethostname()", &format!("{name:?}"))
         .replace(r#"["rsync""#, &format!(r#"["{}""#, Program::find("rsync").unwrap()))
         .replace(r#"["st2"#, &format!(r#"["$SITE/{name}/st2"#));
-    let table = STACKSTORM.split("\n\n").find(|table| table.starts_with("[[install]]")).unwrap();
     site.ok(&format!("mkdir -p {name}/archives {name}/packs"));
-    let build = "#!/bin/sh\nmkdir -p ${0%/*}/virtualenvs/${5##*/}\n";
-    for (program, script) in
-        [("st2-packs", &*script), ("st2ctl", ST2CTL), ("st2-ha", PRUNE), ("st2-register-content", build)]
-    {
+    for (program, script) in [("st2-packs", &*script), ("st2-ha", RECORDS), ("st2-register-content", BUILD)] {
         write_program(site, &format!("{name}/{program}"), script);
     }
-    site.write(&format!("{name}/st2.toml"), &place(table));
+    site.write(&format!("{name}/st2.toml"), &place(PACKS));
     let running = site.start(name, &format!("hactl serve --config {name}/st2.toml"));
     let follows =
         || text(&site.run("hactl --json rollout status packs").stdout).contains(&format!("{name}/serve"));
@@ -270,7 +297,7 @@ fn published_packs_outlive_their_box_and_a_late_box_waits_for_them(site: &Site) 
     site.ok("b/st2-packs check");
     fs::remove_file(site.path("b/slow")).unwrap();
     assert_eq!(second.code(site), 0);
-    assert_eq!(site.lines("b/commands"), ["prune", "restart old", "prune", "restart new old"]);
+    assert_eq!(site.lines("b/commands"), ["restart old", "restart new old"]);
     a.signal(Signal::KILL);
     a.status(site);
     fs::remove_dir_all(site.path("a")).unwrap();
@@ -303,6 +330,45 @@ fn a_failed_version_of_the_packs_leaves_no_rule_and_names_its_reason(site: &Site
     assert!(status.contains("ValueError: a broken alias"), "{status}");
     site.wait("the new rule is deleted", || !site.path("rules/new").exists());
     assert!(site.path("rules/good").exists());
+}
+
+fn a_version_of_the_packs_keeps_the_files_of_users(site: &Site) {
+    let _hosts = [start_packs(site, "a"), start_packs(site, "b")];
+    for file in ["pack.yaml", "edited", "removed"] {
+        write_program(site, &format!("source/lab/{file}"), "1");
+    }
+    write_program(site, "b/virtualenvs/lab/bin/python", "");
+    site.ok("a/st2-packs publish source");
+    assert!(!site.path("b/builds").exists(), "the first version has built an existing virtualenv again");
+
+    for file in ["lab/edited", "lab/workflows/designed", "installed/pack.yaml"] {
+        write_program(site, &format!("b/packs/{file}"), "by a user");
+    }
+    site.ok("cp -r b/packs/installed a/packs");
+    site.ok("rm source/lab/removed");
+    site.write("source/lab/requirements.txt", "six");
+    site.ok("a/st2-packs publish source");
+    assert!(!site.path("b/packs/lab/removed").exists());
+    assert_eq!(site.lines("b/builds"), ["--register-setup-virtualenvs lab"]);
+
+    // This version has a pack that the user has installed, and fails.
+    site.ok("cp -r b/packs/installed source");
+    site.write("source/lab/broken", "");
+    assert!(!site.run("a/st2-packs publish source").status.success());
+    site.ok("rm -r source/installed source/lab/broken");
+
+    site.write("source/lab/edited", "2");
+    let refusal = site.run("a/st2-packs publish source");
+    let said = text(&[refusal.stdout, refusal.stderr].concat());
+    assert!(said.contains("--replace lab/edited"), "{said}");
+    assert_eq!(site.read("b/packs/lab/edited"), "by a user");
+    site.ok("a/st2-packs publish source --replace lab/edited");
+    assert_eq!(site.read("b/packs/lab/edited"), "2");
+    site.ok("grep -r user b/archives/replaced");
+    for file in ["lab/workflows/designed", "installed/pack.yaml"] {
+        assert_eq!(site.read(&format!("b/packs/{file}")), "by a user");
+    }
+    assert_eq!(site.read("a/packs/installed/pack.yaml"), "by a user");
 }
 
 fn congress_has_one_datasource_node_and_haproxy_accepts_its_engines(site: &Site) {
