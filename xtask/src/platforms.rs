@@ -9,6 +9,8 @@ use crate::workspace::{Workspace, missing_is_a_failure};
 use crate::{broker, command, conda, executables, setup};
 
 const FOLDER: &str = "examples/deploy/tests";
+const TOOLS: [&str; 8] =
+    ["etcd", "haproxy", "mariadbd", "nginx", "pg_dump-15", "postgres-15", "redis-server", "rsync"];
 
 /// Runs the soak test `name`. `words` are the folder of its installation, which Congress does not
 /// need, and then the faults to run.
@@ -21,7 +23,7 @@ pub(crate) fn soak(workspace: &Workspace, name: &str, words: &[&str]) -> Result<
         }
         (_, []) => return skip(name),
     };
-    setup::fetch(workspace, &["etcd", "haproxy", "mariadbd", "nginx", "pg_dump-15", "postgres-15", "rsync"])?;
+    setup::fetch(workspace, &TOOLS)?;
     broker::unpack(workspace)?;
     if name == "cloudify" {
         let root = setup::unpack(workspace, "syncthing", &[], &["syncthing"], &[])?;

@@ -4,6 +4,7 @@ The process that calls `enter` becomes process 1 of the lab, so everything ends 
 the shared servers at `SERVERS`. Host N has the address 192.0.2.N.
 """
 
+import functools
 import json
 import os
 import re
@@ -11,6 +12,7 @@ import shlex
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -24,6 +26,7 @@ VIP = "192.0.2.100"
 # A file system in memory, for the disks of the hosts and the data of the servers.
 SCRATCH = Path("/mnt")
 NOTES = SCRATCH / "notes"
+CA, KEY, CERTIFICATE = SCRATCH / "ca.pem", SCRATCH / "server.key", SCRATCH / "server.pem"
 NOBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups"
 UNSHARE = ["unshare", "--net", "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
@@ -40,6 +43,21 @@ def enter() -> None:
         ip link set lo up; ip link add bridge address 02:00:00:00:00:10 type bridge
         ip address add {SERVERS}/24 dev bridge; ip link set bridge up
     """)
+
+
+@functools.cache
+def control_group() -> Path:
+    """Returns a new control group below the lab's own."""
+    run(f"mkdir {SCRATCH}/cgroup; mount -t cgroup2 lab {SCRATCH}/cgroup")
+    own = re.findall(r"(?m)^0::/(.*)", Path("/proc/self/cgroup").read_text())[0]
+    return Path(tempfile.mkdtemp(prefix="soak-", dir=SCRATCH / "cgroup" / own))
+
+
+def leave() -> None:
+    """Everything else ends with the lab's namespaces."""
+    if control_group.cache_info().currsize:
+        (control_group() / "cgroup.kill").write_text("1")
+        wait("the end of the hosts", 30, lambda: run(f"find {control_group()} -depth -type d -exec rmdir {{}} +"))
 
 
 def run(script: str, prefix: tuple[str, ...] = (), seconds: int = 300) -> str:
@@ -141,6 +159,17 @@ def postgres_programs() -> Path:
     return root / "usr/lib/postgresql/15/bin"
 
 
+def make_certificates() -> str:
+    """Makes an authority, and a certificate for the shared servers. Returns the settings with which RabbitMQ uses it."""
+    addresses = ",".join(f"IP:{it}" for it in ("127.0.0.1", *CLUSTER))
+    run(f"""
+        new="openssl req -x509 -newkey rsa:2048 -nodes"
+        $new -subj /CN=authority -keyout {SCRATCH}/ca.key -out {CA}
+        $new -subj /CN=server -keyout {KEY} -out {CERTIFICATE} -CA {CA} -CAkey {SCRATCH}/ca.key -addext subjectAltName={addresses}
+    """)
+    return f"listeners.ssl.default = 5671\nssl_options.certfile = {CERTIFICATE}\nssl_options.keyfile = {KEY}\n"
+
+
 def rabbitmq(logs: Path, user: str, settings: str = "", plugins: str = "", node: int = 0) -> Server:
     name, folder = f"rabbitmq{node or ''}", SCRATCH / "rabbitmq"
     folder.mkdir(exist_ok=True)
@@ -219,9 +248,12 @@ class Host:
         hosts = "".join(f"192.0.2.{it} host-{it}\n" for it in range(1, 4))
         self.write("/etc/hosts", f"127.0.0.1 localhost\n{hosts}")
 
+    def first_process(self) -> list[str]:
+        """Returns a command that makes the namespaces, and prints a line from inside."""
+        return [*UNSHARE, "bash", "-c", "echo; while :; do sleep 3600 & wait; done"]
+
     def boot(self) -> None:
-        init = "echo; while :; do sleep 3600 & wait; done"
-        self.init = subprocess.Popen([*UNSHARE, "bash", "-c", init], stdout=subprocess.PIPE)
+        self.init = subprocess.Popen(self.first_process(), stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self.init.stdout and self.init.stdout.readline()
         run(f"ip link add {self.name} type veth peer eth0 netns {self.init.pid}; ip link set {self.name} up")
         self.reconnect()
@@ -283,6 +315,50 @@ class Host:
         run(f"ip link set {self.name} master bridge")
 
 
+class SystemdHost(Host):
+    """Its process 1 is systemd, with no units but those that the soak installs.
+
+    That systemd gets no device, and can change neither the kernel's settings nor the clock.
+    """
+
+    INIT = """
+        echo; read -r
+        mount --bind -o ro /proc/sys /proc/sys; mount -t sysfs -o ro sysfs /sys; mount -t cgroup2 host /sys/fs/cgroup
+        mkdir /run/dev; cp -a /dev/{full,null,random,urandom,zero} /run/dev
+        mount -t tmpfs -o mode=755 host /dev; mv /run/dev/* /dev; mount -t tmpfs host /tmp
+        dropped=-mknod,-sys_boot,-sys_module,-sys_rawio,-sys_time,-syslog,-audit_control,-audit_read
+        exec setpriv --bounding-set $dropped env -i container=soak /lib/systemd/systemd </dev/null >/dev/null 2>&1
+    """
+
+    def first_process(self) -> list[str]:
+        self.group = Path(tempfile.mkdtemp(prefix=self.name, dir=control_group()))
+        join = ["sh", "-c", 'echo 0 >"$0/cgroup.procs" && exec "$@"', str(self.group)]
+        return [*join, *UNSHARE, "--cgroup", "--ipc", "bash", "-ec", self.INIT]
+
+    def boot(self) -> None:
+        super().boot()
+        log = f"append:{self.logs}/{self.name}-%p.log"
+        self.run(f"""
+            for folder in /{{etc,lib}}/systemd/system /lib/systemd/system-generators; do
+                own={SCRATCH}/{self.name}/systemd$folder; mkdir -p $own; mount --bind $own $folder
+            done
+            echo {self.name} >/etc/hostname; cd /lib/systemd/system; mkdir -p service.d; ln -sf multi-user.target default.target
+            for name in sysinit basic; do printf '[Unit]\\nDefaultDependencies=no\\n' >$name.target; done
+            printf '[Unit]\\nAllowIsolate=yes\\n' >multi-user.target
+            printf '[Service]\\nStandardOutput=%s\\nStandardError=inherit\\n' {log} >service.d/log.conf
+        """)
+        assert self.init.stdin
+        self.init.stdin.write(b"\n")
+        self.init.stdin.flush()
+        wait("systemd", 30, lambda: self.run("test -S /run/systemd/private; systemctl show-environment"))
+
+    def freeze(self) -> None:
+        (self.group / "cgroup.freeze").write_text("1")
+
+    def thaw(self) -> None:
+        (self.group / "cgroup.freeze").write_text("0")
+
+
 @dataclass
 class Loss:
     time: float
@@ -310,7 +386,8 @@ class Platform:
     hosts: list[Host]
     broker: Broker
     database: Server | None = None
-    is_database_the_store = False
+    # The store, unless that is the lab's etcd.
+    store: Server | None = None
 
     def __init__(self) -> None:
         self.losses: list[Loss] = []
@@ -344,6 +421,10 @@ class Platform:
 
     def operate(self) -> None:
         """Takes the steps that the platform's README asks of an operator."""
+
+    def prepare(self, fault: str) -> bool:
+        """Sets up what the next fault needs. Returns whether anything has changed."""
+        return False
 
     def own_faults(self) -> dict[str, Callable[[], str]]:
         return {}

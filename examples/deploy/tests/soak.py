@@ -28,9 +28,9 @@ class Soak:
     def __init__(self, name: str, installation: Path, logs: Path) -> None:
         self.store = lab.etcd(logs)
         self.platform: lab.Platform = importlib.import_module(name).Platform(installation, logs, lab.CLUSTER)
-        if self.platform.database and self.platform.is_database_the_store:
+        if self.platform.store:
             self.store.kill()
-            self.store = self.platform.database
+            self.store = self.platform.store
         self.hosts: list[Host] = self.platform.hosts
         self.logs = logs
         self.thaws: list[float] = []
@@ -70,18 +70,18 @@ class Soak:
             wait(f"the tasks of {host.name}", 180, lambda it=host: self.platform.is_up(it) and self.status(it))
         self.resumes(self.hosts, time.time(), 180)
 
-    def break_host(self, fault: Callable[[Host], None], repair: Callable[[Host], None]) -> str:
-        """Takes the host with the task that runs only once, until the others have done new work."""
+    def break_host(self, fault: str, repair: str) -> str:
+        """Takes the host with the task that runs only once, until the others have done new work. Both arguments name methods of it."""
         [victim] = [host for host in self.hosts if host.runs(self.platform.SINGLETON)]
         self.platform.before_loss(victim)
         dependents = self.platform.dependents(victim)
         wait("work in progress", 60, self.platform.is_busy)
-        since = self.lose(dependents, lambda: fault(victim))
+        since = self.lose(dependents, getattr(victim, fault))
         resumed = self.resumes([it for it in self.hosts if it is not victim], since, self.platform.LIMIT)
         self.platform.during_loss()
-        if repair is Host.thaw:
+        if repair == "thaw":
             self.thaws.append(time.time())
-        repair(victim)
+        getattr(victim, repair)()
         return f"after the fault: {resumed}"
 
     def lose_broker_node(self) -> str:
@@ -115,9 +115,9 @@ class Soak:
         store, broker, database = self.store, self.platform.broker, self.platform.database
         faults = {
             **self.platform.own_faults(),
-            "kill": lambda: self.break_host(Host.kill, Host.boot),
-            "freeze": lambda: self.break_host(Host.freeze, Host.thaw),
-            "cut": lambda: self.break_host(Host.cut_off, Host.reconnect),
+            "kill": lambda: self.break_host("kill", "boot"),
+            "freeze": lambda: self.break_host("freeze", "thaw"),
+            "cut": lambda: self.break_host("cut_off", "reconnect"),
             "broker-node": self.lose_broker_node,
             "store": lambda: self.outage(store, lambda: store.signal(signal.SIGSTOP), lambda: store.signal(signal.SIGCONT)),
             "broker": lambda: self.outage(broker, broker.kill, broker.start),
@@ -144,6 +144,8 @@ class Soak:
         if unknown := set(chosen) - set(faults):
             raise Failed(f"there is no fault {', '.join(unknown)}; use {', '.join(faults)}")
         for name in chosen or faults:
+            if self.platform.prepare(name):
+                self.settle()
             print(f"{time.strftime('%T')} {name}: ", end="")
             print(faults[name]())
             self.settle()
@@ -163,6 +165,7 @@ def main(name: str, installation: str, logs: str, *faults: str) -> None:
         sys.exit(f"failed: {error}\nThe logs are in {logs}.")
     finally:
         lab.run(f"cp {lab.NOTES} {logs}; cd {lab.SCRATCH}; cp -r --parents host-*/var/log {logs} || :")
+        lab.leave()
 
 
 main(*sys.argv[1:])
