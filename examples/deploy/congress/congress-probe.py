@@ -5,9 +5,13 @@
     congress-probe datasources    the datasource node answers through RabbitMQ, and has polled at its start
     congress-probe engine         this host's engine answers, and has the rows that it subscribes to
     congress-probe actions        this host's engine has held no action back for a minute
+
+They read the settings and connect with Congress's own code, so they use its TLS and its logins.
 """
 
 import json
+import logging
+import signal
 import socket
 import sys
 import urllib.error
@@ -16,6 +20,7 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
+from congress.common import config  # type: ignore[import-not-found]
 from oslo_config import cfg  # type: ignore[import-not-found]
 
 SETTINGS = "/etc/congress/congress.conf"
@@ -24,36 +29,46 @@ TOKEN = Path("/etc/congress/probe-token")
 SECONDS = 5
 
 
-def setting(group: str, name: str, default: str = "") -> str:
-    settings = cfg.ConfigOpts()
-    settings.register_opt(cfg.StrOpt(name, default=default), None if group == "DEFAULT" else group)
-    settings([], default_config_files=[SETTINGS])
-    return str((settings if group == "DEFAULT" else settings[group])[name])
+class GiveUp(logging.Handler):
+    """oslo.messaging tries the brokers in turn for ever, and only logs each failure."""
+
+    def __init__(self, brokers: int) -> None:
+        super().__init__(logging.ERROR)
+        self.left = brokers
+
+    def emit(self, record: logging.LogRecord) -> None:
+        self.left -= 1
+        if self.left <= 0:
+            sys.exit(f"cannot reach RabbitMQ as {SETTINGS} says: {record.getMessage().partition(' (retrying')[0]}")
+
+
+def client(**target: object) -> Any:
+    import oslo_messaging  # type: ignore[import-not-found]
+
+    brokers = oslo_messaging.TransportURL.parse(cfg.CONF).hosts
+    logging.getLogger("oslo.messaging").addHandler(GiveUp(len(brokers)))
+    transport = oslo_messaging.get_rpc_transport(cfg.CONF, allowed_remote_exmods=[])
+    return oslo_messaging.RPCClient(transport, oslo_messaging.Target(exchange="congress", **target), timeout=SECONDS, retry=0)
 
 
 def servers() -> None:
-    import kombu  # type: ignore[import-not-found]
-    import sqlalchemy  # type: ignore[import-not-found]
+    from congress.db import api  # type: ignore[import-not-found]
 
-    # oslo.messaging lists a cluster as rabbit://user:password@host,user:password@host/vhost.
-    hosts, _, vhost = setting("DEFAULT", "transport_url").partition("://")[2].partition("/")
-    urls = [f"amqp://{host}/{vhost}" for host in hosts.split(",")]
-    with kombu.Connection(urls, connect_timeout=SECONDS) as broker:
-        broker.ensure_connection(max_retries=len(urls) - 1 or 1, interval_start=0, interval_step=0)
-    url = setting("database", "connection")
-    sqlalchemy.create_engine(url, connect_args={"connect_timeout": SECONDS}).execute("select 1")
+    # Nothing listens to this topic.
+    client(topic="ha-probe", fanout=True).cast({}, "ping")
+    cfg.CONF.set_override("max_retries", 0, "database")
+    signal.signal(signal.SIGALRM, lambda *_: sys.exit(f"the database has not answered in {2 * SECONDS} s"))
+    signal.alarm(2 * SECONDS)
+    api.get_engine().execute("select 1")
 
 
 def call(service: str, method: str, server: Any = None) -> Any:
     """Calls a method that congress-ha adds. Returns `None` if the service runs without that program."""
-    import oslo_messaging  # type: ignore[import-not-found]
+    import oslo_messaging
 
-    cfg.CONF([], default_config_files=[SETTINGS])
-    topic = f"congress-service-{service}-" + setting("dse", "bus_id", "bus")
-    target = oslo_messaging.Target(exchange="congress", topic=topic, server=server, version="1.0")
-    transport = oslo_messaging.get_rpc_transport(cfg.CONF, allowed_remote_exmods=[])
+    topic = f"congress-service-{service}-{cfg.CONF.dse.bus_id}"
     try:
-        return oslo_messaging.RPCClient(transport, target, timeout=SECONDS, retry=0).call({}, method)
+        return client(topic=topic, server=server, version="1.0").call({}, method)
     except oslo_messaging.RemoteError as error:
         if error.exc_type != "NoSuchMethod":
             raise
@@ -72,8 +87,9 @@ def actions() -> None:
 
 def get(*path: str) -> Any:
     """Returns `None` for something that does not exist."""
-    port = setting("DEFAULT", "bind_port", "1789")
-    request = urllib.request.Request(f"http://127.0.0.1:{port}/" + urllib.parse.quote("/".join(path)))
+    host = {"0.0.0.0": "127.0.0.1", "::": "::1"}.get(cfg.CONF.bind_host, cfg.CONF.bind_host)
+    host = f"[{host}]" if ":" in host else host
+    request = urllib.request.Request(f"http://{host}:{cfg.CONF.bind_port}/" + urllib.parse.quote("/".join(path)))
     if TOKEN.exists():
         request.add_header("X-Auth-Token", TOKEN.read_text().strip())
     try:
@@ -90,12 +106,15 @@ def has_rows(kind: str, name: str, table: str) -> bool:
 
 def engine() -> None:
     try:
-        sources = get("v1", "data-sources")["results"]
+        compare_rows()
     except urllib.error.HTTPError as error:
-        # An expired token must not restart the engine.
-        if error.code == 401:
-            return
-        raise
+        # An expired token, one with too few rights, or an outage of Keystone must not restart the engine.
+        if error.code not in (401, 403) and not (error.code == 503 and b"Keystone" in error.read()):
+            raise
+
+
+def compare_rows() -> None:
+    sources = get("v1", "data-sources")["results"]
     for name in (source["name"] for source in sources if source["enabled"]):
         # A driver that cannot start has no status. That is not the engine's fault.
         status = get("v1", "data-sources", name, "status") or {}
@@ -109,6 +128,7 @@ PROBES = {"servers": servers, "datasources": datasources, "engine": engine, "act
 if len(sys.argv) != 2 or sys.argv[1] not in PROBES:
     sys.exit(__doc__)
 try:
+    config.init(["--config-file", SETTINGS])
     PROBES[sys.argv[1]]()
 except Exception as error:  # noqa: BLE001
     sys.exit(f"{sys.argv[1]}: {type(error).__name__}: {str(error).splitlines()[0] if str(error) else ''}")

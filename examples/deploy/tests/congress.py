@@ -58,9 +58,11 @@ class Platform(lab.Platform):
     def __init__(self, installation: Path, logs: Path, brokers: tuple[str, ...] = (SERVERS,)) -> None:
         super().__init__()
         self.installation, self.brokers, self.alarms = installation, brokers, []
-        self.broker = lab.Broker(logs, "congress", brokers)
-        self.is_database_the_store = os.environ.get("HA_TEST_STORE") == "mysql"
-        self.database = lab.mariadb(logs, "congress") if self.is_database_the_store else postgres(logs)
+        self.broker = lab.Broker(logs, "congress", brokers, lab.make_certificates())
+        if os.environ.get("HA_TEST_STORE") == "mysql":
+            self.database = self.store = lab.mariadb(logs, "congress")
+        else:
+            self.database = postgres(logs)
         self.hosts = [Host(number, logs) for number in (1, 2)]
         self.add_work()
         for host in self.hosts:
@@ -91,13 +93,15 @@ class Platform(lab.Platform):
         settings = shipped("congress/congress.conf")
         tasks = shipped("congress/congress.toml").replace("192.0.2.1:", f"{host.address}:")
         [connection] = [line.split(" = ")[1] for line in settings.splitlines() if line.startswith("connection = ")]
-        if self.is_database_the_store:
+        if self.store:
             tasks = tasks.replace(f"etcd://{SERVERS}", connection)
         else:
             settings = settings.replace(connection, f"postgresql://congress:PASSWORD@{SERVERS}/postgres")
-        nodes = ",".join(f"congress:PASSWORD@{it}:5672" for it in self.brokers)
+        nodes = ",".join(f"congress:PASSWORD@{it}:5671" for it in self.brokers)
         settings = settings.replace(f"congress:PASSWORD@{SERVERS}:5672", nodes)
-        host.write("/etc/congress/congress.conf", settings.replace("[DEFAULT]", "[DEFAULT]\nauth_strategy = noauth"))
+        settings = settings.replace("[oslo_messaging_rabbit]", f"[oslo_messaging_rabbit]\nssl = True\nssl_ca_file = {lab.CA}")
+        settings = settings.replace("[DEFAULT]", f"[DEFAULT]\nauth_strategy = noauth\nbind_host = {host.address}")
+        host.write("/etc/congress/congress.conf", settings)
         host.write("/etc/hactl/congress.toml", tasks)
         host.write("/etc/hactl/congress.cfg.j2", shipped("congress/congress.cfg.j2"))
         host.write("/opt/driver/congress_driver.py", shipped("tests/congress_driver.py"))
