@@ -7,14 +7,14 @@ For operators:
     st2-ha status [SECONDS]    waits until the timers, the sensors and the garbage collector run
     st2-ha restart NAME...     restarts this host's sensors of these packs, or with these names
     st2-ha restart-services    restarts the services of systemd, and each runner once it is idle
-    st2-ha remove-heartbeat    deletes the timer that `timers` has added
+    st2-ha remove-heartbeat    deletes the timer that `timers-engine` has added
 
 For st2-ha.service, st2.toml and st2-packs:
 
     st2-ha watch               tests the servers for all checks, and notes changes of sensors
     st2-ha connect             connects to RabbitMQ and MongoDB
     st2-ha servers [packs]     RabbitMQ and MongoDB answer, and this host has the published packs
-    st2-ha timers              runs the timers engine while it fires
+    st2-ha timers-engine       runs the timers engine while it fires
     st2-ha sensor [SECONDS] [NAME=SECONDS]...   runs a sensor, whose polls may take that long
     st2-ha garbage-collector   runs the garbage collector
     st2-ha list-sensors        keeps the names of the enabled sensors in the store
@@ -31,6 +31,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import grp
 import hashlib
 import importlib
 import json
@@ -54,7 +55,8 @@ from typing import Any
 
 HOST = socket.gethostname()
 SETTINGS = "/etc/st2/st2.conf"
-DEFAULTS = Path("/etc/default")
+# The folder with the variables of StackStorm's units.
+DEFAULTS = Path("/etc/sysconfig" if os.path.exists("/etc/redhat-release") else "/etc/default")
 PROGRAMS = Path("/opt/stackstorm/st2/bin")
 LIBRARY = Path("/usr/local/lib/st2-ha")
 TASKS = Path("/etc/hactl/st2.toml")
@@ -209,7 +211,10 @@ def read(file: Path) -> str:
 
 
 def write(file: Path, text: str) -> None:
-    STATE.mkdir(mode=0o750, exist_ok=True)
+    # As st2-ha.service makes it, if that has not run yet.
+    with contextlib.suppress(FileExistsError, LookupError):
+        STATE.mkdir(mode=0o750)
+        os.chown(STATE, -1, grp.getgrnam("st2").gr_gid)
     new = file.with_name(f".new-{os.getpid()}")
     new.write_text(text)
     new.chmod(0o644)
@@ -509,7 +514,7 @@ def remove_heartbeat() -> None:
     delete_heartbeat_records(0)
 
 
-def timers() -> None:
+def timers_engine() -> None:
     with running(*launch_of("st2timersengine")) as engine:
         ticks, deadline = Ticks(), time.monotonic() + FIRST_TICK_SECONDS
         broker_count()
@@ -530,6 +535,8 @@ def garbage_collector() -> None:
 # Sensors.
 
 POLL_SECONDS = 300
+# Each sensor of a host pays for these looks.
+LOOK_SECONDS = 5
 # A process that a signal has stopped, or that waits for a dead disk, is replaced after this time.
 FROZEN_SECONDS = 30
 # A container stays alive without its sensor if it cannot start it.
@@ -576,7 +583,7 @@ def supervise(container: subprocess.Popen[bytes], has_changed: Callable[[], bool
             started = time.monotonic()
         elif time.monotonic() - started > SPAWN_SECONDS:
             return "was not started by its container, as when its pack has no virtualenv on this host"
-        time.sleep(ROUND_SECONDS)
+        time.sleep(LOOK_SECONDS)
     return f"has exited with {container.returncode}"
 
 
@@ -1023,7 +1030,7 @@ def status(seconds: str = "120") -> None:
 
 ALL: list[Callable[..., None]] = [
     *(preflight, connect, status, restart, restart_services, remove_heartbeat),
-    *(watch, servers, timers, sensor, garbage_collector, list_sensors, recover, abandon, conclude, records),
+    *(watch, servers, timers_engine, sensor, garbage_collector, list_sensors, recover, abandon, conclude, records),
 ]
 COMMANDS = {command.__name__.replace("_", "-"): command for command in ALL}
 
@@ -1036,7 +1043,7 @@ def stop(*_: object) -> None:
 def main(name: str = "", *words: str) -> None:
     if name not in COMMANDS:
         sys.exit(__doc__)
-    if name in ("watch", "timers", "sensor", "recover"):
+    if name in ("watch", "timers-engine", "sensor", "recover"):
         signal.signal(signal.SIGTERM, stop)
     try:
         COMMANDS[name](*words)

@@ -24,6 +24,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import textwrap
 import time
 from pathlib import Path
 from typing import Any
@@ -126,10 +127,11 @@ def apply(version: Path, brought: dict[str, list[str]]) -> None:
     replace = load(version / REPLACE, [])
     wanted = files_in(version)
     changes, conflicts = plan(wanted, brought)
-    if refused := [path for path in conflicts if path not in replace]:
-        advice = f"put those changes into the packs, or publish with --replace {' '.join(refused)}"
-        sys.exit(f"st2-packs: this version would replace files that were changed on {HOST}; {advice}")
-    run("install this version", ["st2-ha", "records", "check", str(version), *replace])
+    checked = subprocess.run(["st2-ha", "records", "check", str(version), *replace], capture_output=True, text=True, check=False)
+    if refused := [path for path in conflicts if path not in replace] + re.findall(r"(?m)^conflict: (.*)", checked.stdout):
+        refuse(refused)
+    if checked.returncode:
+        sys.exit(checked.stderr.strip() or "st2-packs: `st2-ha records check` has failed")
 
     packs = sorted({it.parent.name for it in version.glob("*/pack.yaml")} - SYSTEM_PACKS)
     for pack in packs:
@@ -152,6 +154,13 @@ def apply(version: Path, brought: dict[str, list[str]]) -> None:
     CHANGED.unlink()
     # Only now does the version own the files that were there before it. Going back from a failed one keeps them.
     save(BROUGHT, {path: [digest] for path, digest in wanted.items()})
+
+
+def refuse(names: list[str]) -> None:
+    """The rollout shows only 200 characters of the last line."""
+    print("users have made or changed these, which this version would replace:", *names, sep="\n", flush=True)
+    shown = textwrap.shorten(" ".join(names), 120, placeholder=" (more in the host's log)", break_on_hyphens=False, break_long_words=False)
+    sys.exit(f"st2-packs: users have changed these; merge their changes, and add --replace {shown}")
 
 
 def is_published(path: str) -> bool:

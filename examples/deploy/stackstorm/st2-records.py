@@ -34,7 +34,7 @@ class Kind:
     collection: str
     registrar: str
     # The module and the class that delete such a record.
-    access: tuple[str, str]
+    access: tuple[str, str] | None
     name_field: str = "name"
 
 
@@ -42,6 +42,8 @@ class Kind:
 KINDS = {
     it.folder: it
     for it in [
+        # A sensor's file can define the same trigger, so none is deleted.
+        Kind("triggers", "trigger_type_d_b", "TriggersRegistrar", None),
         Kind("sensors", "sensor_type_d_b", "SensorsRegistrar", ("sensor", "SensorType"), "class_name"),
         Kind("actions", "action_d_b", "ActionsRegistrar", ("action", "Action")),
         Kind("rules", "rule_d_b", "RulesRegistrar", ("rule", "Rule")),
@@ -167,8 +169,8 @@ class Records:
         namesakes = [f"rules/default.{own}" for _, pack, own in rules if pack != "default"]
         conflicts = [name for name in changes if self.is_users(name)] + [name for name in namesakes if self.record(name)]
         if refused := [name for name in conflicts if name not in replace]:
-            advice = f"put those changes into the packs, and publish with --replace {' '.join(refused)}"
-            sys.exit(f"st2-ha: this version would replace records that were created or changed through the API; {advice}")
+            print(*(f"conflict: {name}" for name in refused), sep="\n")
+            sys.exit("st2-ha: this version would replace records that were created or changed through the API")
         for name in conflicts:
             self.note(name, record=None)
             self.database[REPLACED].insert_one({"name": name, "record": json.dumps(self.record(name), default=str)})
@@ -183,7 +185,7 @@ class Records:
         # If this fails halfway, the next attempt or the previous version has to register the record again.
         self.note(name, file=None, record=None, is_owned=not record or bool(note and note.get("is_owned")))
         self.save(name)
-        register_file(kind, pack, PACKS / definition.path, record["enabled"] if is_kept else None)
+        register_file(kind, pack, PACKS / definition.path, record.get("enabled") if is_kept else None)
         if not self.record(name):
             sys.exit(f"st2-ha: StackStorm has not stored {name}; run `st2-register-content` on its pack to see why")
         self.note_file(name, definition)
@@ -216,6 +218,8 @@ def register_file(kind: Kind, pack: str, file: Path, enabled: bool | None) -> No
 
 
 def delete_record(kind: Kind, record_id: object) -> None:
+    if not kind.access:
+        return
     access = getattr(st2(f"persistence.{kind.access[0]}"), kind.access[1])
     record = access.get_by_id(record_id)
     access.delete(record)
@@ -224,9 +228,8 @@ def delete_record(kind: Kind, record_id: object) -> None:
 
 
 def register_pack(pack: str) -> None:
-    """Registers the pack itself, the schema of its configuration, and its triggers."""
+    """Registers the pack itself, and the schema of its configuration. The API can change neither."""
     st2("bootstrap.base").ResourceRegistrar(fail_on_failure=True).register_pack(pack, str(PACKS / pack))
-    st2("bootstrap.triggersregistrar").register_triggers(pack_dir=str(PACKS / pack), fail_on_failure=True)
 
 
 def main(database: Any, command: str = "", folder: str = "", *replace: str) -> None:

@@ -499,12 +499,13 @@ class Platform(lab.Platform):
         since, later = time.time(), set()
         self.sensors.add("Later")
         for version in "1", "2":
-            write_files(first, f"{PACKS}/later", {"version": version}, ["Later"])
+            write_files(first, f"{PACKS}/later", {"triggers/event.yaml": {"name": "event", "description": version}}, ["Later"])
             first.run(f"st2-packs publish {PACKS}")
             wait("the new sensor", 90, lambda known=frozenset(later): bool(pollers(time.time() - 5).get("Later", set()) - known))
             later = pollers(since)["Later"]
         if disturbed := [name for name in SENSORS if len(pollers(since)[name]) > 1]:
             raise Failed(f"a change of another pack has restarted {disturbed}")
+        expect(api(first, "triggertypes/later.event")["description"] == "2", "the pack's trigger is not registered")
         self.publish_rules()
         second.run("test -s /opt/stackstorm/packs/soak/actions/workflows/designed.yaml")
         api(first, "actions/soak.designed")
@@ -521,6 +522,7 @@ class Platform(lab.Platform):
             first.write(f"{PACKS}/soak/rules/{name}.yaml", json.dumps(rule(name, "second")))
         refusal = first.run(f"rm {PACKS}/soak/rules/removed.yaml; ! st2-packs publish {PACKS}")
         expect("--replace rules/soak.edited" in refusal, refusal)
+        wait("the previous version", 60, lambda: "applies" not in self.hactl("rollout status packs"))
         expect(rules() == {"disabled": ("first", False), "edited": ("by a user", True), "removed": ("first", True)}, f"refused: {rules()}")
         first.run(f"st2-packs publish {PACKS} --replace rules/soak.edited")
         expect(rules() == {"disabled": ("second", False), "edited": ("second", True)}, f"replaced: {rules()}")

@@ -37,7 +37,7 @@ def ha(tmp_path):
     module.HOST = "a"
     module.STATE = module.DEFAULTS = module.PROGRAMS = tmp_path
     module.TASKS = tmp_path / "st2.toml"
-    module.ROUND_SECONDS = 0.01
+    module.LOOK_SECONDS = 0.01
     return module
 
 
@@ -102,7 +102,7 @@ def test_a_timers_engine_runs_only_while_it_fires(ha):
     ha.broker_count = ha.keep_heartbeat = int
     ha.launch_of = lambda _: (["sleep", "60"], dict(os.environ))
     with pytest.raises(ha.Problem, match="stopped firing"):
-        ha.timers()
+        ha.timers_engine()
     assert now == [351]
 
 
@@ -420,15 +420,15 @@ def test_a_disabled_rule_stays_so_until_its_file_changes_that_value(site):
 
 
 @pytest.mark.parametrize("version", [{"edited": "2"}, {}, {"edited": "1", "created": "1"}, {"edited": "1", "namesake": "1"}])
-def test_a_version_that_would_replace_a_change_needs_its_name(site, version):
+def test_a_version_that_would_replace_a_change_needs_its_name(site, version, capsys):
     site.publish(edited="1")
     site.rule("edited")["text"] = "by a user"
     site.rules.append({"_id": "created", "pack": "p", "name": "created", "text": "by a user"})
     site.rules.append({"_id": 1, "pack": "default", "name": "namesake", "text": "by a user"})
-    with pytest.raises(SystemExit, match="--replace rules/") as refusal:
+    with pytest.raises(SystemExit, match="would replace"):
         site.publish(**version)
     assert list(site.texts().values()) == ["by a user"] * 3
-    site.publish(str(refusal.value).split()[-1], **version)
+    site.publish(capsys.readouterr().out.split()[-1], **version)
     assert list(site.texts().values()).count("by a user") == 2
     assert "by a user" in site.database[site.module.REPLACED][0]["record"]
 

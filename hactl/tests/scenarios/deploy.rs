@@ -95,7 +95,7 @@ const ST2_HA: &str = r#"#!/bin/sh
 case $1 in
     sensor | garbage-collector | restart) exec python3 $SITE/st2-ha.py "$@" ;;
     servers) exec $SITE/probe ${2:-servers} ;;
-    timers) exec $SITE/opt/stackstorm/st2/bin/st2timersengine ;;
+    timers-engine) exec $SITE/opt/stackstorm/st2/bin/st2timersengine ;;
     *) echo $1 >>$SITE/$1; exec sleep 3600 ;;
 esac
 "#;
@@ -112,6 +112,7 @@ fn install_stackstorm(site: &Site) {
         text.replace("st2-ha servers", "$SITE/st2-ha servers").replace("= \"st2-ha ", "= \"$SITE/st2-ha ")
     };
     let script = place(include_str!("../../../examples/deploy/stackstorm/st2-ha.py"));
+    let script = script.replace("LOOK_SECONDS = 5", "LOOK_SECONDS = 0.2");
     site.write("st2-ha.py", &script.replace("/opt/", "$SITE/opt/"));
     write_program(site, "st2-ha", ST2_HA);
     site.ok("mkdir state");
