@@ -168,10 +168,14 @@ def try_broker(work: Callable[[], object]) -> str:
     return attempt("reach RabbitMQ as [messaging] of st2.conf says", work, SECONDS * (broker_count() + 2))
 
 
-def try_database() -> str:
-    # An import must not be interrupted, and it takes long on a busy host.
+def load_database_code() -> None:
+    """An attempt must not interrupt an import, which takes long on a busy host."""
     settings()
     st2("database_setup")
+
+
+def try_database() -> str:
+    load_database_code()
     return attempt("reach MongoDB as [database] of st2.conf says", lambda: database().command("ping"), 2 * SECONDS)
 
 
@@ -723,9 +727,12 @@ class Workload:
         # Since when the two records of each execution have disagreed.
         self.disagreeing: dict[Execution, float] = {}
 
+    def observe(self, found: list[Execution]) -> None:
+        self.disagreeing = {it: self.disagreeing.get(it, time.monotonic()) for it in found if it.status != it.recorded_status}
+
     def is_busy(self, pid: int, found: list[Execution]) -> bool:
+        self.observe(found)
         now = time.monotonic()
-        self.disagreeing = {it: self.disagreeing.get(it, now) for it in found if it.status != it.recorded_status}
         own = [it for it in found if (it.host, it.pid) == (HOST, pid)]
         if any(self.is_running(it) for it in own):
             return True
@@ -785,12 +792,15 @@ def repair_outage() -> None:
 
 
 def recover() -> None:
+    load_database_code()
     workload, changes = Workload(), Changes()
     # An outage that is under way at the start can have any length.
     answered = -math.inf
     for _ in rounds(ROUND_SECONDS):
         if problem := try_broker(lambda: broker().close()):
             note_outage(answered)
+            # This finds the runners that break, so that they restart before they get new work.
+            attempt("read the executions", lambda: workload.observe(executions()))
         else:
             answered = time.monotonic()
             repair_outage()

@@ -38,6 +38,8 @@ def ha(tmp_path):
     module.STATE = module.DEFAULTS = module.PROGRAMS = tmp_path
     module.TASKS = tmp_path / "st2.toml"
     module.LOOK_SECONDS = 0.01
+    module.all_runners = module.runners
+    module.runners = module.executions = list
     return module
 
 
@@ -204,10 +206,10 @@ def recover(ha, *answers):
             problems.append("" if is_up else "away")
             yield
 
-    ha.time = SimpleNamespace(monotonic=lambda: now[0])
+    ha.time = SimpleNamespace(monotonic=lambda: now[0], time=time.time)
     ha.rounds = rounds
+    ha.load_database_code = ha.try_database = str
     ha.try_broker = lambda _: problems[-1]
-    ha.runners = list
     ha.recover()
 
 
@@ -253,16 +255,25 @@ def test_a_runner_that_cannot_publish_is_busy_only_with_its_earlier_actions(ha):
     assert not workload.is_busy(7, [spoilt, replace(spoilt, id="next")])
 
 
+def test_a_runner_that_has_broken_in_the_outage_restarts_at_its_end(ha, start, systemctl):
+    runner = start("sleep", "60", env={**os.environ, "WORKERID": "3"})
+    until(lambda: "WORKERID=3" in ha.Process(runner.pid, 0).words("environ"))
+    unpublished = execution(ha, pid=runner.pid, status="succeeded")
+    ha.executions = lambda: [unpublished]
+    ha.runners = lambda: [it for it in ha.children_of(os.getpid()) if it.pid == runner.pid]
+    recover(ha, (2, True), (2, False), (30, True))
+    assert ["restart", "st2actionrunner@3"] in systemctl
+
+
 def test_a_runner_restarts_only_after_its_action(ha, tmp_path, start, systemctl):
     (tmp_path / "st2actionrunner").write_text("head -n1; exec sleep 60")
     runner = start("sh", tmp_path / "st2actionrunner", stdin=subprocess.PIPE, env={**os.environ, "WORKERID": "3"})
     until(lambda: ha.children_of(runner.pid))
-    [process] = [it for it in ha.runners() if it.pid == runner.pid]
+    [process] = [it for it in ha.all_runners() if it.pid == runner.pid]
     ha.runners = lambda: [process]
     ha.restart_services()
     systemctl.clear()
 
-    ha.executions = list
     ha.restart_idle_runners(ha.Workload())
     runner.stdin.close()
     until(lambda: not ha.children_of(runner.pid))
