@@ -1,20 +1,22 @@
 #!/opt/manager/env/bin/python -I
 """The checks and probes of cloudify.toml. Each exits with 1 and a reason.
 
-    cloudify-probe broker HOST...    one of these brokers answers
+    cloudify-probe broker            one of the manager's brokers accepts its login
     cloudify-probe database          PostgreSQL answers
-    cloudify-probe watch PROBE...    repeats one of these two for ever, and keeps its reason in a file
+    cloudify-probe watch PROBE       repeats one of these two for ever, and keeps its reason in a file
     cloudify-probe rest              this host's REST service answers, unless the database is away
     cloudify-probe worker            this host's management worker consumes from the broker
     cloudify-probe scheduler         no schedule is overdue
     cloudify-probe events            a log message gets from the broker into the database
     cloudify-probe executions        no execution has waited long for a worker
 
-They run every few seconds, so they avoid Cloudify's own modules, which load slowly.
+Cloudify's own modules say how to connect. They load slowly, so only `database` uses them. It leaves
+their answers in files for the other probes, which also need them while the database is away.
 """
 
 import contextlib
 import json
+import os
 import signal
 import socket
 import sys
@@ -23,24 +25,58 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-SETTINGS = Path("/opt/manager/cloudify-rest.conf")
-# The management worker writes this file when it starts.
-BROKER_SETTINGS = Path("/opt/mgmtworker/broker_config.json")
-CA = "/etc/cloudify/ssl/cloudify_internal_ca_cert.pem"
 REASONS = Path("/var/lib/cloudify-ha")
+# These have passwords, so only Cloudify's user can read them.
+DATABASE_LOGIN = REASONS / "database-login.json"
+BROKER_LOGIN = REASONS / "broker-login.json"
 SECONDS = 5
+# Two such failures take as long as nginx waits. A restart any sooner would end requests that are only slow.
+REST_SECONDS = 30
 NOW = "(now() AT TIME ZONE 'utc')"
+
+
+def save(file: Path, login: dict[str, Any]) -> None:
+    text = json.dumps(login)
+    if not file.exists() or file.read_text() != text:
+        new = file.with_suffix(f".{os.getpid()}")
+        new.touch(0o600)
+        new.write_text(text)
+        new.replace(file)
+
+
+def load(file: Path) -> Any:
+    if not file.exists():
+        sys.exit(f"{file} is missing; `cloudify-probe watch database` writes it once the database answers")
+    return json.loads(file.read_text())
+
+
+def save_database_login() -> None:
+    import sqlalchemy  # type: ignore[import-not-found]
+    from manager_rest import config  # type: ignore[import-not-found]
+
+    config.instance.load_configuration(from_db=False)
+    config.instance.warnings.clear()
+    engine = sqlalchemy.create_engine(config.instance.db_url)
+    save(DATABASE_LOGIN, {"connect_timeout": SECONDS, **engine.dialect.create_connect_args(engine.url)[1]})
+
+
+def save_broker_login() -> None:
+    """The manager keeps its brokers in the database."""
+    from manager_rest import config, utils
+
+    config.instance.load_from_db()
+    client = utils.get_amqp_client()._amqp_params
+    parameters = client.as_pika_params()
+    login = {"username": parameters.credentials.username, "password": parameters.credentials.password}
+    server = {"port": parameters.port, "virtual_host": parameters.virtual_host}
+    save(BROKER_LOGIN, {"hosts": client.raw_host, "ca": config.instance.amqp_ca, "login": login, "server": server})
+    BROKER_LOGIN.touch()
 
 
 def query(statement: str, *values: object) -> list[Any]:
     import psycopg2  # type: ignore[import-untyped]
-    import yaml  # type: ignore[import-untyped]
 
-    settings = yaml.safe_load(SETTINGS.read_text())
-    host, _, port = settings["postgresql_host"].partition(":")
-    login = {"user": settings["postgresql_username"], "password": settings["postgresql_password"]}
-    name = settings["postgresql_db_name"]
-    database = psycopg2.connect(host=host, port=port or 5432, dbname=name, connect_timeout=SECONDS, **login)
+    database = psycopg2.connect(**load(DATABASE_LOGIN))
     with contextlib.closing(database), database:
         cursor = database.cursor()
         cursor.execute(statement, values)
@@ -52,44 +88,33 @@ def connect_to_broker() -> Any:
 
     import pika  # type: ignore[import-not-found]
 
-    settings = json.loads(BROKER_SETTINGS.read_text())
-    login = pika.PlainCredentials(settings["broker_username"], settings["broker_password"])
-    tls = ssl.create_default_context(cafile=settings["broker_cert_path"])
+    settings = load(BROKER_LOGIN)
+    login = pika.PlainCredentials(**settings["login"])
+    tls = ssl.create_default_context(cadata=settings["ca"])
     return pika.BlockingConnection([
-        pika.ConnectionParameters(host, 5671, credentials=login, ssl_options=pika.SSLOptions(tls, host))
-        for host in settings["broker_hostname"]
+        pika.ConnectionParameters(host, **settings["server"], credentials=login, ssl_options=pika.SSLOptions(tls, host), stack_timeout=SECONDS)
+        for host in settings["hosts"]
     ])
 
 
-def broker(*hosts: str) -> None:
-    """The kernel accepts connections for a frozen broker too, so this waits for the TLS handshake."""
-    import ssl
-
-    reasons = []
-    for host in hosts:
-        try:
-            with socket.create_connection((host, 5671), SECONDS) as connection:
-                secured = ssl.create_default_context(cafile=CA).wrap_socket(connection, server_hostname=host)
-                # RabbitMQ logs an error unless TLS ends in good order.
-                with secured, contextlib.suppress(OSError):
-                    secured.unwrap()
-            return
-        except OSError as error:
-            reasons.append(f"{host}: {error}")
-    sys.exit(f"no broker answers: {'; '.join(reasons)}")
+def broker() -> None:
+    connect_to_broker().close()
 
 
 def database() -> None:
+    save_database_login()
     query("SELECT 1")
+    if not BROKER_LOGIN.exists() or abs(time.time() - BROKER_LOGIN.stat().st_mtime) > 30:
+        save_broker_login()
 
 
-def watch(name: str, *arguments: str) -> None:
+def watch(name: str) -> None:
     """One process serves all checks of a host, because most of the cost of a probe is its start."""
     file, written = REASONS / name, None
     while True:
         # A query has no timeout, and one that hangs would leave the file empty. hactl starts this again.
-        signal.alarm(2 * SECONDS * (len(arguments) + 2))
-        reason = run(name, *arguments)
+        signal.alarm(8 * SECONDS)
+        reason = run(name)
         if reason != written:
             print(reason or f"the {name} answers", file=sys.stderr)
             file.with_suffix(".new").write_text(reason and f"{reason}\n")
@@ -101,7 +126,7 @@ def watch(name: str, *arguments: str) -> None:
 def rest() -> None:
     """The service waits for the database by itself, so a restart during a failover would only harm."""
     try:
-        connection = socket.create_connection(("127.0.0.1", 8100), 2 * SECONDS)
+        connection = socket.create_connection(("127.0.0.1", 8100), REST_SECONDS)
     except ConnectionRefusedError:
         sys.exit("the REST service does not listen")
     with connection, contextlib.suppress(OSError):
@@ -109,7 +134,7 @@ def rest() -> None:
         if connection.makefile("rb").readline()[9:10] in (b"2", b"3", b"4"):
             return
     with contextlib.suppress(Exception):
-        database()
+        query("SELECT 1")
         sys.exit("the REST service does not answer")
 
 
@@ -136,6 +161,8 @@ def events() -> None:
         text = f"probe {time.time_ns()}"
         message = {"timestamp": time.strftime("%F %T", time.gmtime()), "logger": "ha-probe", "level": "debug"}
         body = {**message, "context": {"execution_id": execution}, "message": {"text": text}}
+        newest = "SELECT (SELECT max(_storage_id) FROM logs WHERE logger IS DISTINCT FROM 'ha-probe') UNION ALL SELECT max(_storage_id) FROM events"
+        before = query(newest)
         with connect_to_broker() as connection:
             connection.channel().basic_publish("cloudify-logs", "", json.dumps(body))
         recent = "_storage_id > (SELECT max(_storage_id) - 10000 FROM logs)"
@@ -143,7 +170,9 @@ def events() -> None:
             time.sleep(1)
             if text in query(f"DELETE FROM logs WHERE logger = 'ha-probe' AND {recent} RETURNING message"):
                 return
-        sys.exit(f"a log message has not reached the database in {2 * SECONDS} s")
+        # A writer that works through a backlog is healthy.
+        if query(newest) == before:
+            sys.exit(f"a log message has not reached the database in {2 * SECONDS} s")
 
 
 def executions() -> None:
@@ -160,12 +189,14 @@ def run(name: str, *arguments: str) -> str:
     except SystemExit as reason:
         return str(reason)
     except Exception as error:  # noqa: BLE001
-        return f"{name}: {type(error).__name__}: {' '.join(str(error).split())[:200]}"
+        return f"{name}: {type(error).__name__}: {' '.join((str(error) or repr(error)).split())[:200]}"
     return ""
 
 
 ALL: list[Callable[..., None]] = [broker, database, watch, rest, worker, scheduler, events, executions]
 PROBES = {probe.__name__: probe for probe in ALL}
-if len(sys.argv) < 2 or sys.argv[1] not in PROBES:
-    sys.exit(__doc__)
-sys.exit(run(*sys.argv[1:]) or 0)
+
+if __name__ == "__main__":
+    if len(sys.argv) < 2 or sys.argv[1] not in PROBES:
+        sys.exit(__doc__)
+    sys.exit(run(*sys.argv[1:]) or 0)

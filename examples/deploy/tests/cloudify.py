@@ -191,7 +191,7 @@ class Platform(lab.Platform):
         host.run(f"{syncthing} generate --home {SYNCTHING} --no-default-folder; rm {SYNCTHING}/config.xml")
         device = host.run(f"{syncthing} serve --home {SYNCTHING} --device-id").strip()
         tasks = shipped("cloudify/cloudify.toml").replace("192.0.2.1:", f"{host.address}:").replace("DEVICE-ID", device)
-        tasks = tasks.replace("--workers 4", "--workers 2").replace(f"broker {SERVERS}", " ".join(["broker", *self.brokers]))
+        tasks = tasks.replace("--workers 4", "--workers 2")
         host.write("/etc/hactl/cloudify.toml", tasks if host in self.hosts else tasks.partition("# A host without a manager")[0])
         settings = shipped("cloudify/config.yaml").replace("host-1", host.name).replace("192.0.2.1\n", f"{host.address}\n")
         settings += "".join(f"    broker-{it}:\n      networks:\n        default: {it}\n" for it in self.brokers[1:])
