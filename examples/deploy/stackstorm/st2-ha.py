@@ -397,6 +397,7 @@ class PacksWatcher(threading.Thread):
     """Has a thread of its own, because it waits through an outage of the store."""
 
     problem = "the packs of this host are not tested yet"
+    is_tested = threading.Event()
 
     def run(self) -> None:
         while True:
@@ -404,18 +405,21 @@ class PacksWatcher(threading.Thread):
                 self.problem = packs_problem()
             except OSError as error:
                 self.problem = f"cannot run st2-packs, which {TASKS} needs: {error}"
+            self.is_tested.set()
             time.sleep(ROUND_SECONDS if self.problem else 30)
 
 
 def watch() -> None:
     """One process serves all checks of a host, because most of the cost of a check is its start."""
     settings()
-    st2("transport.bootstrap_utils").register_kombu_serializers()
-    st2("util.config_loader")
     presence, fingerprints, packs = Presence(), Fingerprints(), PacksWatcher(daemon=True)
     packs.start()
+    st2("transport.bootstrap_utils").register_kombu_serializers()
+    st2("util.config_loader")
+    # A restart of the watcher must not stop the sensors while the first test of the packs is under way.
+    packs.is_tested.wait(2 * SECONDS)
     changes = Changes()
-    answered = None
+    answered, has_failed = None, True
     try:
         for _ in rounds(ROUND_SECONDS):
             if not (problem := presence.keep()):
@@ -425,8 +429,11 @@ def watch() -> None:
                 note_outage(answered)
                 answered = None
             problem = problem or try_database()
-            write(STATE / "servers", problem)
-            write(STATE / "servers-packs", problem or packs.problem)
+            # The checks act on the first bad answer, so one failed round is none.
+            if has_failed or not (problem or packs.problem):
+                write(STATE / "servers", problem)
+                write(STATE / "servers-packs", problem or packs.problem)
+            has_failed = bool(problem or packs.problem)
             changes.note(problem or attempt("read the configuration of the sensors", fingerprints.update, 2 * SECONDS))
     except SystemExit:
         presence.leave()
@@ -797,13 +804,16 @@ def recover() -> None:
     # An outage that is under way at the start can have any length.
     answered = -math.inf
     for _ in rounds(ROUND_SECONDS):
-        if problem := try_broker(lambda: broker().close()):
+        # A connection costs more than the word of the watcher, which notes an outage too.
+        is_well = is_fresh(STATE / "servers") and not read(STATE / "servers") and not read(STATE / OUTAGE)
+        if problem := "" if is_well else try_broker(lambda: broker().close()):
             note_outage(answered)
             # This finds the runners that break, so that they restart before they get new work.
             attempt("read the executions", lambda: workload.observe(executions()))
         else:
             answered = time.monotonic()
-            repair_outage()
+            if not is_well:
+                repair_outage()
             if read(STATE / RUNNERS_TO_RESTART) not in ("", "[]"):
                 problem = try_database() or attempt("restart the runners", lambda: restart_idle_runners(workload), 6 * SECONDS)
         changes.note(problem)
