@@ -19,6 +19,7 @@ For st2-ha.service, st2.toml and st2-packs:
     st2-ha garbage-collector   runs the garbage collector
     st2-ha list-sensors        keeps the names of the enabled sensors in the store
     st2-ha recover             restarts the services of systemd after an outage of RabbitMQ
+    st2-ha restart-engine      does that for the workflow engine
     st2-ha abandon SECONDS     ends the executions whose runner has given no sign for that long
     st2-ha conclude ID...      does that for these live actions
     st2-ha records ...         registers a version of the packs
@@ -705,8 +706,8 @@ def executions() -> list[Execution]:
 
 # The repair after an outage of RabbitMQ.
 
-# If one of these publishes during an outage, it can never publish again. The same holds for a runner.
-PUBLISHERS = ["st2api", "st2rulesengine", "st2scheduler", "st2workflowengine", "st2notifier"]
+# If one of these publishes during an outage, it can never publish again. So it is with the runners and the workflow engine.
+PUBLISHERS = ["st2api", "st2rulesengine", "st2scheduler", "st2notifier"]
 # A publisher gives up after 12 s at the earliest, so a shorter outage breaks none.
 HARMLESS_SECONDS = 10
 # A runner has published a step after this time, which includes 10 s to replace a lost connection.
@@ -723,8 +724,24 @@ def note_outage(last_answer: float) -> None:
 def restart_services() -> None:
     """`recover` goes on with the runners."""
     write(STATE / RUNNERS_TO_RESTART, json.dumps([[it.pid, it.start] for it in runners()]))
-    log(f"restarting {', '.join(PUBLISHERS)}, and each action runner once it is idle")
+    log(f"restarting {', '.join(PUBLISHERS)}, the workflow engine, and each action runner once it is idle")
     subprocess.run(["systemctl", "--no-block", "try-restart", *PUBLISHERS], check=False)
+    # The engine can take a minute to stop, for which the runners must not wait.
+    subprocess.Popen([sys.executable, sys.argv[0], "restart-engine"])
+
+
+def restart_engine() -> None:
+    """Stands in for the workflow engine in the service registry meanwhile.
+
+    The last engine to stop pauses all workflows. The next one resumes only those whose running actions have ended by then.
+    """
+    setup = st2("service_setup") if settings().coordination.service_registry else None
+    if setup:
+        join = functools.partial(setup.register_service_in_service_registry, "workflow_engine", {"name": "st2-ha"})
+        Changes().note(attempt("join the service registry", join, 2 * SECONDS))
+    subprocess.run(["systemctl", "try-restart", "st2workflowengine"], check=False)
+    if setup:
+        attempt("leave the service registry", lambda: (setup.deregister_service("workflow_engine"), setup.teardown()))
 
 
 class Workload:
@@ -1050,7 +1067,7 @@ def status(seconds: str = "120") -> None:
 
 ALL: list[Callable[..., None]] = [
     *(preflight, connect, status, restart, restart_services, remove_heartbeat),
-    *(watch, servers, timers_engine, sensor, garbage_collector, list_sensors, recover, abandon, conclude, records),
+    *(watch, servers, timers_engine, sensor, garbage_collector, list_sensors, recover, restart_engine, abandon, conclude, records),
 ]
 COMMANDS = {command.__name__.replace("_", "-"): command for command in ALL}
 

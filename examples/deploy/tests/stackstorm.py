@@ -23,7 +23,7 @@ from lab import CA, EXAMPLES, NOTES, SCRATCH, SERVERS, Failed, Host, SystemdHost
 SENSORS = ["Alpha", "Beta", "Gamma"]
 STEP_SECONDS = 3
 # The folder that the README publishes, on the first host.
-PACKS = "/root/packs"
+PACKS = "~/packs"
 # The process whose id is in this file waits for ever in its next poll.
 HANG = SCRATCH / "hang"
 # These replace the shipped limits, so that the soak ends sooner.
@@ -123,6 +123,20 @@ def write_pack(host: Host) -> None:
     files = {
         "config.schema.yaml": {"token": {"type": "string"}},
         "actions/single.yaml": {"name": "single", "runner_type": "local-shell-cmd", "enabled": True},
+        "actions/slow.yaml": {
+            "name": "slow",
+            "runner_type": "orquesta",
+            "entry_point": "workflows/slow.yaml",
+            "parameters": {"cmd": {"type": "string"}, "timeout": {"type": "integer"}},
+        },
+        "actions/workflows/slow.yaml": {
+            "version": 1.0,
+            "input": ["cmd", "timeout"],
+            "tasks": {
+                "first": {"action": "core.local cmd=<% ctx(cmd) %> timeout=<% ctx(timeout) %>", "next": [{"do": "second"}]},
+                "second": {"action": "core.noop"},
+            },
+        },
         "policies/single.yaml": {
             "name": "single",
             "enabled": True,
@@ -442,7 +456,7 @@ class Platform(lab.Platform):
         """The idle runners restart after the outage, and the busy ones only after their actions."""
         with self.quiet():
             since, first = time.time(), self.hosts[0]
-            executions = [self.execute("core.local", 110) for _ in range(3)]
+            executions = [self.execute(action, 110) for action in ("core.local", "core.local", "soak.slow")]
             wait("the actions", 30, lambda: len(lab.notes("sleep", since)) == len(executions))
             self.broker.kill()
             time.sleep(20)
@@ -453,7 +467,7 @@ class Platform(lab.Platform):
             wait("the end of the actions", 150, lambda: all(it(first)["status"] == "succeeded" for it in executions))
             for host in self.hosts:
                 wait("the restart of the runners", 60, lambda it=host: it.run("grep -Fx '[]' /run/st2-ha/runners-to-restart"))
-        return f"{len(executions)} actions have run through an outage of RabbitMQ and its repair, and succeeded"
+        return "two actions and a workflow have run through an outage of RabbitMQ and its repair, and succeeded"
 
     def abandon(self) -> str:
         """An execution blocks a policy. It has to outlast an emptied store and an outage, but not its host."""

@@ -61,7 +61,11 @@ def start():
 @pytest.fixture
 def systemctl(ha):
     calls = []
-    ha.subprocess = SimpleNamespace(run=lambda command, **_: calls.append(command[2:]))
+
+    def note(command, **_):
+        calls.append(command[2:])
+
+    ha.subprocess = SimpleNamespace(run=note, Popen=note)
     return calls
 
 
@@ -217,13 +221,24 @@ def test_only_a_long_outage_restarts_the_publishers_and_never_all_runners(ha, sy
     recover(ha, (2, True), (2, False), (2, True), (2, True))
     assert systemctl == []
     recover(ha, (2, True), (2, False), (20, True), (2, True))
-    assert systemctl == [["try-restart", "st2api", "st2rulesengine", "st2scheduler", "st2workflowengine", "st2notifier"]]
+    assert systemctl == [["try-restart", "st2api", "st2rulesengine", "st2scheduler", "st2notifier"], ["restart-engine"]]
 
 
 def test_a_repair_outlasts_a_restart_of_hactl(ha, systemctl):
     recover(ha, (2, True), (2, False))
     recover(ha, (60, True))
-    assert len(systemctl) == 1
+    assert systemctl.count(["restart-engine"]) == 1
+
+
+def test_a_workflow_engine_is_never_the_last_when_it_restarts(ha, systemctl):
+    ha.settings = lambda: SimpleNamespace(coordination=SimpleNamespace(service_registry=True))
+    ha.st2 = lambda _: SimpleNamespace(
+        register_service_in_service_registry=lambda group, _: systemctl.append(["join", group]),
+        deregister_service=lambda group: systemctl.append(["leave", group]),
+        teardown=int,
+    )
+    ha.restart_engine()
+    assert systemctl == [["join", "workflow_engine"], ["st2workflowengine"], ["leave", "workflow_engine"]]
 
 
 @pytest.mark.parametrize(
