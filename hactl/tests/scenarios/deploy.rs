@@ -90,8 +90,11 @@ fn running(site: &Site) -> Vec<String> {
     site.lines("runs").iter().filter_map(runs).collect()
 }
 
-/// Leaves to the real `st2-ha` what needs no module of StackStorm.
+/// Leaves to the real `st2-ha` what needs no module of StackStorm. Its supervisor of a sensor keeps
+/// searching for a child of the stub, so only a site with the file `supervised` gets it.
 const ST2_HA: &str = r#"#!/bin/sh
+[ $1 != sensor ] || [ -e $SITE/supervised ] ||
+    exec $SITE/opt/stackstorm/st2/bin/st2sensorcontainer --sensor-ref $HA_PARTITION_NAME
 case $1 in
     sensor | garbage-collector | restart) exec python3 $SITE/st2-ha.py "$@" ;;
     servers) exec $SITE/probe ${2:-servers} ;;
@@ -159,6 +162,7 @@ fn each_sensor_of_stackstorm_runs_once_and_a_new_one_disturbs_none(site: &Site) 
 
 fn a_sensor_that_keeps_ending_moves_and_is_reported_unless_it_has_changed(site: &Site) {
     install_stackstorm(site);
+    site.write("supervised", "");
     site.ok("hactl --require processes partitions add sensors a.Brief");
     let _a = site.start("a", "hactl --require processes serve");
     for starts in 1..=3 {
