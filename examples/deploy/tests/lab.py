@@ -244,6 +244,7 @@ class Host:
     def __init__(self, number: int, logs: Path) -> None:
         self.name, self.address, self.logs = f"host-{number}", f"192.0.2.{number}", logs
         self.services: dict[str, str] = {}
+        self.boots: list[float] = []
         self.boot()
         hosts = "".join(f"192.0.2.{it} host-{it}\n" for it in range(1, 4))
         self.write("/etc/hosts", f"127.0.0.1 localhost\n{hosts}")
@@ -253,6 +254,7 @@ class Host:
         return [*UNSHARE, "bash", "-c", "echo; while :; do sleep 3600 & wait; done"]
 
     def boot(self) -> None:
+        self.boots.append(time.time())
         self.init = subprocess.Popen(self.first_process(), stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self.init.stdout and self.init.stdout.readline()
         run(f"ip link add {self.name} type veth peer eth0 netns {self.init.pid}; ip link set {self.name} up")

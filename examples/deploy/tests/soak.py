@@ -129,9 +129,11 @@ class Soak:
 
     def check_pollers(self) -> None:
         """A poller never follows its successor, except in the moment after a thaw."""
-        processes: dict[str, list[tuple[str, str]]] = {}
+        processes: dict[str, list[tuple[str, str, int]]] = {}
         for note in lab.notes("poll"):
-            known, process = processes.setdefault(note.subject, []), (note.host, note.process)
+            # A host gives out the same process ids again after each boot.
+            boot = sum(it < note.time for host in self.hosts if host.name == note.host for it in host.boots)
+            known, process = processes.setdefault(note.subject, []), (note.host, note.process, boot)
             if process not in known:
                 known.append(process)
             elif process != known[-1] and not any(0 < note.time - it < 3 for it in self.thaws):
