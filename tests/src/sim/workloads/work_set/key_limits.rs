@@ -14,8 +14,8 @@ use crate::sim::rules::rules;
 use crate::sim::world::cluster::nanos;
 
 rules! {
-    /// An item is claimed only after the earlier items of its key were, unless a caller has changed one
-    /// of them during its turn (G424).
+    /// An item is claimed only after the earlier items of its key were, unless a caller has changed an
+    /// item of that key during its turn (G424).
     Q23 ITEMS_START_IN_ORDER: OneStore,
     /// After the faults, an item does not wait beside a free place of its key (G424, G425).
     Q24 ROOM_IS_USED: Alone,
@@ -83,6 +83,12 @@ impl Referee {
             for (id, item) in self.queue(after, key) {
                 note_start(notes, id, before.get(id), item, count, is_rollback);
             }
+            let ready = || self.queue(after, key).filter(|(_, item)| item.has_turn());
+            if ready().any(|(id, item)| before.get(id).is_some_and(|was| is_edited(was, item))) {
+                for (id, _) in ready() {
+                    notes.starts.entry(id.clone()).or_insert(count);
+                }
+            }
             self.check_order(notes, key, after);
             self.check_room(notes, key, limit, after);
         }
@@ -123,6 +129,12 @@ impl Referee {
     }
 }
 
+/// Whether a caller has replaced or postponed an item that was ready.
+fn is_edited(was: &Stored, item: &Stored) -> bool {
+    let waits = |item: &Stored| matches!(item.state, State::Waiting { .. });
+    was.has_turn() && waits(was) && waits(item) && was != item
+}
+
 /// Notes whether `item` has started. Its key has had `count` limits so far.
 fn note_start(
     notes: &mut KeyLimits,
@@ -138,8 +150,6 @@ fn note_start(
         notes.starts.insert(id.to_owned(), 1);
     } else if was.is_none() {
         notes.starts.remove(id);
-    } else if was.is_some_and(|was| was.has_turn() && was != item) {
-        notes.starts.entry(id.to_owned()).or_insert(count);
     }
     if let State::Claimed { token } = item.state {
         let start = *notes.starts.entry(id.to_owned()).or_insert(count);
