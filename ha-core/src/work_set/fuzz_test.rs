@@ -102,7 +102,7 @@ fn queues_are_read_back_also_after_a_mutation() {
         round_trip(random, notices, |notices| Notice::encode_all(notices), Notice::decode_all);
         let slots = random.list(3, |random| {
             let states = [SlotState::Listed, SlotState::Started, SlotState::Withdrawn(name(random))];
-            Slot { position: random.number(), state: states[random.below(3) as usize].clone() }
+            Slot { position: random.number(), state: states[random.below(3)].clone() }
         });
         let window = Window { next: random.number(), slots };
         round_trip(random, window, Window::encode, Window::decode);

@@ -76,6 +76,7 @@ pub(crate) struct Claimer {
 }
 
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "only one exists at a time; a box would cost each claim")]
 pub(crate) enum Step {
     /// Reads the first lists.
     Search,
