@@ -284,7 +284,7 @@ describe("the page", { concurrency: 3 }, () => {
     await scene.play("add", { node: "api", name: "deployments", items: steps, key: "shop", limit: 2 });
     await scene.begin("worker", "work", "deployments", { millis: 0 });
     await visit(page, "Work-sets", "deployments");
-    await shows(row(region(page, "Limited keys"), "shop"), /shop\s*2\s*2\s*3/);
+    await shows(region(page, "Limited keys"), /shop\s*2\s*2\s*3/);
   });
 
   test("stays usable with eight pages of one browser", {}, async (page, scene) => {

@@ -1,7 +1,7 @@
 //! The stored form of the settings: a JSON object, which earlier releases read and change too.
 //!
 //! A feature that an earlier release would break has to keep that release out. Its workers claim nothing
-//! if they cannot parse a field, and they log the value. So such a field holds a sentence:
+//! if they cannot parse a field, and they log an error. So such a field holds a sentence:
 //!
 //! | the work-set has | the sentence is in | the settings are |
 //! |---|---|---|

@@ -142,7 +142,7 @@ pub(crate) fn a_tolerance_and_a_key_limit_keep_the_release_out(site: &Site) {
     assert_eq!(configure(new, "--outage-tolerance 1m --key-limit k=2"), 0);
     assert_eq!(site.start(new, "hactl work-set add w item --key k").code(site), 0);
     let _of_old = site.start(old, &format!("hactl work-set run w -- sh work {old}"));
-    site.wait_for_text(&format!("{old}.log"), "upgrade it");
+    site.wait_for_text(&format!("{old}.log"), "cannot read settings");
     sleep(CHANCE);
     let _of_new = site.start(new, &format!("hactl work-set run w -- sh work {new}"));
     site.wait_for_text("journal", "item");
