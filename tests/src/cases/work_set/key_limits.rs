@@ -12,7 +12,7 @@ use ha_core::{Coordinator, ErrorKind};
 use super::handlers::Handlers;
 use super::keys::{add, assert_nothing_is_ready, item, keyed, queues_end};
 use super::{NAME, beside, drained, has_problem, ids, seen, take, work};
-use crate::cases::common::{COMMITS, counted_node, lose_reply_or_delay};
+use crate::cases::common::{COLLECTIONS, COMMITS, counted_node, lose_reply_or_delay};
 use crate::fixtures::{Context, HOUR, WallClock};
 use crate::verbs::refused;
 
@@ -31,7 +31,7 @@ crate::case::cases! {
     reports_show_what_runs_and_waits { guarantee: "G425" }
     a_limit_that_cannot_work_is_refused { guarantee: "G425" }
     a_work_set_with_limited_keys_can_be_deleted { guarantee: "G425" }
-    an_item_that_waits_long_for_its_key_is_a_problem { guarantee: "G427" }
+    an_item_that_waits_long_for_its_key_is_a_problem { guarantee: "G427", needs: [COLLECTIONS] }
 }
 
 /// The handle of the work-set on `node`, in which the key `a` has this limit.
