@@ -1,8 +1,9 @@
 //! Counts the failures of work on one node, and decides when that node is held back. It does no I/O.
 //!
-//! One bad item fails on every node, and one bad node fails at every item. So a streak blames its node only
-//! once it has enough failures, on enough different *subjects*. The node then pauses between its attempts,
-//! for longer each time, until one succeeds. The recipe decides whether another node can do the work meanwhile.
+//! One bad item fails on every node, and one bad node fails at every item. So a streak blames its
+//! node only once it has enough failures, on enough different *subjects*. The node then pauses
+//! between its attempts, for longer each time, until one succeeds. The recipe decides whether
+//! another node can do the work meanwhile.
 
 use std::time::Duration;
 

@@ -57,8 +57,8 @@ pub(crate) fn begin(session: &Arc<Lifetime>, tolerance: Duration) -> Arc<Lifetim
     Lifetime::of_bridge(session, Bridge { tolerance, session: Mutex::new(Some(Arc::clone(session))) })
 }
 
-/// Lets `session` carry `grant` from now on. The store has to name that session as the holder already. Returns
-/// false if the grant is lost.
+/// Lets `session` carry `grant` from now on. The store has to name that session as the holder
+/// already. Returns false if the grant is lost.
 pub(crate) fn resume(grant: &Grant, session: &Arc<Lifetime>) -> bool {
     let life = grant.life();
     let Some(bridge) = life.bridge() else { return false };

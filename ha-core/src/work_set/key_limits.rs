@@ -63,8 +63,8 @@ impl<T> WorkSet<T> {
     /// The highest [limit of a key](Self::set_key_limit).
     pub const KEY_LIMIT_MAX: u32 = 250;
 
-    /// Lets `most` items of `key` run at once, on all nodes together. Zero pauses the key, and with `None` it has
-    /// the [default](Self::set_default_key_limit) again.
+    /// Lets `most` items of `key` run at once, on all nodes together. Zero pauses the key, and with
+    /// `None` it has the [default](Self::set_default_key_limit) again.
     ///
     /// ```
     /// # use ha_core as ha;
@@ -89,8 +89,9 @@ impl<T> WorkSet<T> {
     /// ```
     ///
     /// # Guarantees
-    /// * At most `most` items of the key have a valid claim. After a change, the items that are claimed
-    ///   continue, and further claims follow the new limit. A higher one applies once a worker runs an item of the key.
+    /// * At most `most` items of the key have a valid claim. After a change, the items that are
+    ///   claimed continue, and further claims follow the new limit. A higher one applies once a
+    ///   worker runs an item of the key.
     /// * The items of a key get their first claims in the order of their additions.
     /// * An item that waits for its key is not claimed. So it takes no place in a worker, and its
     ///   [deadline](Self::deadline) does not run.
@@ -102,8 +103,8 @@ impl<T> WorkSet<T> {
     /// * `InvalidInput` for an invalid key, above [`KEY_LIMIT_MAX`](Self::KEY_LIMIT_MAX), and in a work-set
     ///   without [keys](Self::enable_keys).
     /// * `TooLarge` if the keys with limits of their own would have more than 32 KiB together.
-    /// * `InUse` while a process of a release without such limits uses the work-set. Those that come later can
-    ///   neither claim nor change its items, until the work-set is deleted.
+    /// * `InUse` while a process of a release without such limits uses the work-set. Those that
+    ///   come later can neither claim nor change its items, until the work-set is deleted.
     /// * The errors of [`Store::commit`](crate::store::Store::commit).
     ///
     /// # Cancel safety

@@ -184,7 +184,8 @@ impl<'a> Queue<'a> {
         Ok(turns + self.waiting(from, first, reading, layout).await?.len() as u64 + positions - first)
     }
 
-    /// The first position whose id is still stored. Pages are deleted from the front, as their turns are given.
+    /// The first position whose id is still stored. Pages are deleted from the front, as their
+    /// turns are given.
     async fn first_stored(&self, reading: &Reading) -> Result<u64, Error> {
         let mut pages = 0..self.tail.start / PAGE;
         while !pages.is_empty() {

@@ -38,8 +38,8 @@ pub struct WorkSetInfo {
     /// The keys whose items wait for the handler of a cancelled or removed item: the first hundred.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub interrupted_keys: Vec<InterruptedKey>,
-    /// The keys with [limits](super::WorkSet::set_key_limit) of their own, and those with items under a default
-    /// above one: the first hundred.
+    /// The keys with [limits](super::WorkSet::set_key_limit) of their own, and those with items
+    /// under a default above one: the first hundred.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub limited_keys: Vec<LimitedKey>,
 }

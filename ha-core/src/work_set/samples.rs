@@ -66,9 +66,9 @@ pub(crate) struct Crowd {
     pub(crate) advice: &'static str,
 }
 
-/// It takes one request, one more for several workers, up to two for dead letters, and up to five for
-/// delayed items. Items that have waited long cause a [search for idle workers](idle). Items that wait for their keys
-/// cause about a hundred more, at most.
+/// It takes one request, one more for several workers, up to two for dead letters, and up to five
+/// for delayed items. Items that have waited long cause a [search for idle workers](idle). Items
+/// that wait for their keys cause about a hundred more, at most.
 pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> Result<Samples, Error> {
     let (stored, layout) = settings::read(reading, name).await?;
     let settings = stored.as_ref().map_or(Some(Settings::default()), |entry| Settings::decode(entry).ok());

@@ -251,10 +251,11 @@ impl<T> WorkSet<T> {
     /// Lets handlers outlast an outage of the store: a claim stays valid for `time` after the session of its
     /// worker has ended, and continues in the next session. With `None` or zero, it ends with its session.
     ///
-    /// The price is a slower failover. Other workers cannot tell an outage from a lost host, so they leave the
-    /// items of a vanished worker alone for `time`. They do not wait for a worker that has shut down, or whose
-    /// [crash is proven](crate::CoordinatorBuilder::crash_detection). After a rollback of the store, they claim
-    /// nothing from this work-set for `time`. [`docs/operating/outages.md`](crate::manual) compares the choices.
+    /// The price is a slower failover. Other workers cannot tell an outage from a lost host, so
+    /// they leave the items of a vanished worker alone for `time`. They do not wait for a worker
+    /// that has shut down, or whose [crash is proven](crate::CoordinatorBuilder::crash_detection).
+    /// After a rollback of the store, they claim nothing from this work-set for `time`.
+    /// [`docs/operating/outages.md`](crate::manual) compares the choices.
     ///
     /// ```
     /// # use ha_core as ha;
@@ -282,8 +283,9 @@ impl<T> WorkSet<T> {
     ///   Kubernetes only the processes that have outlived the rollback know of it.
     ///
     /// # Errors
-    /// `InvalidInput` above a week. `InUse` while a process of a release without this setting works on the
-    /// work-set; those that come later claim nothing. Otherwise as [`Store::commit`](crate::store::Store::commit).
+    /// `InvalidInput` above a week. `InUse` while a process of a release without this setting works
+    /// on the work-set; those that come later claim nothing. Otherwise as
+    /// [`Store::commit`](crate::store::Store::commit).
     ///
     /// # Cancel safety
     /// The setting may or may not be changed.
@@ -362,8 +364,8 @@ impl<T> WorkSet<T> {
         }
     }
 
-    /// Fails if a process that does not know the [extended settings](super::fields) uses the work-set. Without
-    /// keys, one that only adds items does no harm.
+    /// Fails if a process that does not know the [extended settings](super::fields) uses the
+    /// work-set. Without keys, one that only adds items does no harm.
     async fn refuse_earlier_releases(&self, operation: &'static str, has_keys: bool) -> Result<(), Error> {
         let reading = Reading::begin(self.engine.shared());
         let mut nodes = BTreeSet::new();

@@ -408,8 +408,8 @@ impl State {
         self.core.reset(Reset::Rollback, out);
     }
 
-    /// The grants have ended with the session, unless they have a tolerance. Callers that add, claim or edit wait for the next
-    /// session, unless their write was under way.
+    /// The grants have ended with the session, unless they have a tolerance. Callers that add,
+    /// claim or edit wait for the next session, unless their write was under way.
     fn on_session_down(&mut self, context: &Context<'_>, out: &mut Outputs) {
         while let Some(purpose) = self.core.pending.pop() {
             self.on_reply(purpose, Reply::SessionLost, context, out);

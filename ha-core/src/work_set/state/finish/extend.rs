@@ -1,8 +1,8 @@
 //! Moves the deadlines of claims.
 //!
 //! A deadline exists only in this process, so an extension writes nothing. Its request has only the
-//! guards of a completion. They show the caller whether its claims still stand. Claims with an outage tolerance
-//! get no request, because their handlers have to go on without the store.
+//! guards of a completion. They show the caller whether its claims still stand. Claims with an
+//! outage tolerance get no request, because their handlers have to go on without the store.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;

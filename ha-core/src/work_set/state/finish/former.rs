@@ -1,8 +1,8 @@
 //! Ends the claims of a session that this process has outlived.
 //!
-//! The grants end with the session, unless they [outlast](super::outlast) it. But the process still knows how each attempt went. In its next
-//! session it stores the verdicts that were waiting. It gives the other items back as interrupted by
-//! an outage, which counts against none of them.
+//! The grants end with the session, unless they [outlast](super::outlast) it. But the process still
+//! knows how each attempt went. In its next session it stores the verdicts that were waiting. It
+//! gives the other items back as interrupted by an outage, which counts against none of them.
 //!
 //! Another worker may have rescued an item by then, and has counted a death. The verdict then replaces
 //! the rescue, for as long as no worker has claimed the item. After that it is too late, and the
@@ -123,7 +123,8 @@ impl FormerClaims {
         out.push(lost(claim, LossReason::Forgotten));
     }
 
-    /// Ends the outlasting claims whose deadline has passed, and tells the rescuer which lists are still needed.
+    /// Ends the outlasting claims whose deadline has passed, and tells the rescuer which lists are
+    /// still needed.
     pub(crate) fn tick(&mut self, core: &mut Core, now: Instant, out: &mut Outputs) {
         for claim in self.outlasting.tick(now) {
             self.stop(claim);

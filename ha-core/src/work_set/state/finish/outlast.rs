@@ -7,9 +7,10 @@
 //!
 //! # Why no two attempts overlap
 //!
-//! * A grant follows the new session only after the commit that names the heir, and only if it has not run out.
-//! * That commit and a rescue both require the list to be unchanged, so only one of them is applied. A rescuer
-//!   that reads the list again has to wait for the heir.
+//! * A grant follows the new session only after the commit that names the heir, and only if it has
+//!   not run out.
+//! * That commit and a rescue both require the list to be unchanged, so only one of them is
+//!   applied. A rescuer that reads the list again has to wait for the heir.
 //! * After a rollback, a list that has lost its heir [ends its claims](super::super::upkeep). For a list that
 //!   is lost as a whole, see [`lost_claims`](super::super::shared::lost_claims).
 //!

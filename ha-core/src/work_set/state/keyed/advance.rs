@@ -168,7 +168,8 @@ pub(super) struct Mover<'a, 'd> {
     now: u64,
     /// How many further items may get a turn.
     room: usize,
-    /// The due time and the priority of the items that have got one. They share a list, which keeps their order.
+    /// The due time and the priority of the items that have got one. They share a list, which keeps
+    /// their order.
     group: Option<(Stage, i8)>,
     has_skipped: bool,
 }

@@ -1,9 +1,10 @@
 //! The latest crashes of workers, so that a restarted process knows those of its node.
 //!
-//! The name of a claim list has the [`Origin`] of its process. The rescue of a dead worker's items copies that
-//! into the entry `control/crashes`, which all workers watch. A process counts the crashes of those that had its
-//! node name before it, apart from the process id. So the other workers of a host are not blamed for one
-//! that keeps restarting. [`fitness`](super::fitness) acts on the count.
+//! The name of a claim list has the [`Origin`] of its process. The rescue of a dead worker's items
+//! copies that into the entry `control/crashes`, which all workers watch. A process counts the
+//! crashes of those that had its node name before it, apart from the process id. So the other
+//! workers of a host are not blamed for one that keeps restarting. [`fitness`](super::fitness) acts
+//! on the count.
 //!
 //! No safety rests on this. A rescue that meets a conflict on the entry goes ahead without it.
 
@@ -91,8 +92,8 @@ pub(crate) fn short_hash(text: &str) -> u32 {
     u32::try_from(hash(text.as_bytes(), 0) >> 32).unwrap_or_default()
 }
 
-/// The part of a node's name that a restart keeps. A default name ends with the process id, which a number may
-/// follow. So does the name of a worker of `hactl`.
+/// The part of a node's name that a restart keeps. A default name ends with the process id, which a
+/// number may follow. So does the name of a worker of `hactl`.
 fn without_pid(node: &str, pid: u32) -> &str {
     let pid = pid.to_string();
     let without_number = node.trim_end_matches(|it: char| it.is_ascii_digit()).strip_suffix('-');

@@ -14,10 +14,10 @@
 //!
 //! # Crashes
 //!
-//! A worker announces how many [crashes](super::crashes) its node has had, and the others answer as above.
-//! Beside one that serves and has fewer, it takes no [suspect](super::held). So the last attempts at an item go
-//! to the nodes with the fewest crashes, and an item that kills each worker still gets all of its attempts.
-//! After a streak of [`CRASHES`] the worker is also held back.
+//! A worker announces how many [crashes](super::crashes) its node has had, and the others answer as
+//! above. Beside one that serves and has fewer, it takes no [suspect](super::held). So the last
+//! attempts at an item go to the nodes with the fewest crashes, and an item that kills each worker
+//! still gets all of its attempts. After a streak of [`CRASHES`] the worker is also held back.
 
 use std::time::Duration;
 

@@ -1,11 +1,13 @@
 //! Waits out the claims that a rollback may have lost, in a work-set with an outage tolerance.
 //!
-//! The hold of the namespace ends when all lost sessions have. A claim with a tolerance lasts longer, and the
-//! store shows its item as ready. So the workers of this work-set claim nothing for the tolerance after the hold.
+//! The hold of the namespace ends when all lost sessions have. A claim with a tolerance lasts
+//! longer, and the store shows its item as ready. So the workers of this work-set claim nothing for
+//! the tolerance after the hold.
 //!
-//! A process that starts later sees only the generation of the store. So the settings name the latest generation
-//! that needs no wait, and a worker that has waited writes its own there. A process that has outlived the rollback
-//! waits in any case, because some stores count generations in each process.
+//! A process that starts later sees only the generation of the store. So the settings name the
+//! latest generation that needs no wait, and a worker that has waited writes its own there. A
+//! process that has outlived the rollback waits in any case, because some stores count generations
+//! in each process.
 
 use std::time::Duration;
 
@@ -56,7 +58,8 @@ impl LostClaims {
         let Some(since) = &mut self.since else { return };
         *since = hold.map_or(*since, |until| until.max(*since));
         let tolerance = control.settings().outage_tolerance;
-        // An operator who lowers the setting shortens the wait. A service that restores a lost setting does not.
+        // An operator who lowers the setting shortens the wait. A service that restores a lost
+        // setting does not.
         if control.is_known() && self.seen.replace(tolerance).is_some_and(|seen| tolerance < seen) {
             self.earlier = None;
         }

@@ -301,8 +301,8 @@ impl Core {
         }
     }
 
-    /// Notes the session, and whether an outage ends it. A process that gives its session up by choice, as after
-    /// a missed heartbeat, has had none.
+    /// Notes the session, and whether an outage ends it. A process that gives its session up by
+    /// choice, as after a missed heartbeat, has had none.
     pub(super) fn before_session_ends(&mut self, now: Instant) {
         let Some(session) = self.session.id().map(|id| Name::internal(id.as_str())) else { return };
         self.former_sessions.push_front(session.clone());

@@ -1,8 +1,9 @@
 //! Waits for a vanished worker whose claims [outlast](super::super::finish) its session.
 //!
-//! The wait begins when the store confirms that the worker's entry is absent, because the watch may lag behind its
-//! creation. It is counted on the local clock, so each process waits by itself. A rollback can restore the entry,
-//! and begins all waits anew. A [reported crash](crate::session::crashes) needs no wait.
+//! The wait begins when the store confirms that the worker's entry is absent, because the watch may
+//! lag behind its creation. It is counted on the local clock, so each process waits by itself. A
+//! rollback can restore the entry, and begins all waits anew. A [reported
+//! crash](crate::session::crashes) needs no wait.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
