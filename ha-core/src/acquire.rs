@@ -1,7 +1,7 @@
-//! Traits for everything that can be acquired, and for its guards.
+//! Runs work under any lock, and the traits of everything that can be acquired.
 //!
-//! Use them for code that works with any lock, or that a test runs with a mock. Otherwise call the
-//! methods of the recipe, whose guards can do more.
+//! [`hold`](AcquireExt::hold) takes a lock, runs work until that ends or the lock is lost, and releases the
+//! lock. The traits also serve code that works with any lock, or that a test runs with a mock.
 //!
 //! | to acquire | use |
 //! |---|---|
@@ -15,12 +15,10 @@
 //! # use ha_core as ha;
 //! # use std::sync::Arc;
 //! # use ha::{Coordinator, memory::MemoryBackend};
-//! use ha::acquire::{Acquire, Write};
+//! use ha::acquire::{Acquire, AcquireExt, Write};
 //!
 //! async fn compact(lock: &dyn Acquire) -> Result<(), ha::Error> {
-//!     let guard = lock.acquire().await?;
-//!     println!("compacts with token {}", guard.grant().token());
-//!     guard.release().await
+//!     lock.hold(|grant| async move { println!("compacts with token {}", grant.token()) }).await
 //! }
 //!
 //! # #[tokio::main(flavor = "current_thread")]
@@ -33,39 +31,128 @@
 //! ```
 
 use std::fmt::Debug;
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
 
-pub use crate::runtime::BoxFuture;
+#[doc(no_inline)]
+pub use async_trait::async_trait;
+
+#[doc(no_inline)]
 pub use crate::spi::Txn;
 
 use crate::election::{Election, Leadership};
-use crate::error::Error;
+use crate::error::{Effect, Error, ErrorKind};
 use crate::lock::{
     LockAll, LockAllGuard, Mutex, MutexGuard, ReadGuard, RwLock, Semaphore, SemaphoreGuard, WriteGuard,
 };
-use crate::session::{Grant, LossReason};
+use crate::session::{Grant, LossReason, closed, guarded, unless_stopping};
 use crate::slots::{Slot, Slots};
+
+const HOLD: &str = "finish the work under";
 
 /// Something that a node can hold until it releases or loses it.
 ///
 /// The errors and guarantees are those of the recipe. An implementation must give up its request when
-/// a future is dropped.
+/// a future is dropped. Write it with [`macro@async_trait`].
+#[async_trait]
 pub trait Acquire: Debug + Send + Sync {
     /// Waits until this node holds it.
-    fn acquire(&self) -> BoxFuture<'_, Result<Box<dyn Guard>, Error>>;
+    async fn acquire(&self) -> Result<Box<dyn Guard>, Error>;
 
     /// Acquires it if that needs no wait for another holder. Otherwise returns `None`.
-    fn try_acquire(&self) -> BoxFuture<'_, Result<Option<Box<dyn Guard>>, Error>>;
+    async fn try_acquire(&self) -> Result<Option<Box<dyn Guard>>, Error>;
+}
+
+/// Runs work under anything that implements [`Acquire`], also under a `dyn Acquire`.
+pub trait AcquireExt: Acquire {
+    /// Waits for the lock, runs `work` under it, releases the lock, and returns the output of the work.
+    ///
+    /// ```
+    /// # use ha_core as ha;
+    /// # use std::sync::Arc;
+    /// # use ha::{Coordinator, memory::MemoryBackend};
+    /// use ha::acquire::AcquireExt;
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> anyhow::Result<()> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
+    /// async fn migrate(grant: ha::Grant) -> anyhow::Result<u32> {
+    ///     println!("migrates with token {}", grant.token());
+    ///     Ok(7)
+    /// }
+    ///
+    /// // The first `?` is for the lock, and the second for the work.
+    /// let version = node.mutex("schema")?.hold(migrate).await??;
+    /// # assert_eq!(version, 7);
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Guarantees
+    /// The work is polled only while the lock is valid, and is dropped before the lock is released. It is
+    /// called once. Tasks that it spawns must watch [`Grant::cancellation`].
+    ///
+    /// # Errors
+    /// Those of [`acquire`](Acquire::acquire). If the lock is lost, the work may be half done, so the effect
+    /// is [`Unknown`](Effect::Unknown). The kind is then `Closed` in a shutdown, and otherwise `SessionLost`.
+    ///
+    /// # Cancel safety
+    /// Dropping the future drops the work, then releases the lock in the background.
+    fn hold<F, Fut>(&self, work: F) -> impl Future<Output = Result<Fut::Output, Error>> + Send
+    where
+        F: FnOnce(Grant) -> Fut + Send,
+        Fut: Future<Output: Send> + Send,
+    {
+        async move {
+            let guard = self.acquire().await?;
+            let ended = while_held(&*guard, work(guard.grant().clone())).await;
+            let ended = ended.map_err(|reason| lost(guard.grant(), reason));
+            guard.release().await?;
+            unless_stopping(ended).await
+        }
+    }
+}
+
+impl<T: Acquire + ?Sized> AcquireExt for T {}
+
+/// Runs `work` until it ends or any part of `guard` is lost. It is dropped before this returns.
+async fn while_held<T>(guard: &dyn Guard, work: impl Future<Output = T>) -> Result<T, LossReason> {
+    let mut work = pin!(work);
+    let mut lost = guard.lost();
+    let while_valid = poll_fn(|cx| match lost.as_mut().poll(cx) {
+        Poll::Ready(reason) => Poll::Ready(Err(reason)),
+        Poll::Pending if guard.is_valid() => work.as_mut().poll(cx).map(Ok),
+        Poll::Pending => Poll::Pending,
+    });
+    // This reports work that overruns the grant.
+    match guarded(guard.grant(), while_valid).await {
+        Some(ended) => ended,
+        None => Err(guard.grant().lost().await),
+    }
+}
+
+fn lost(grant: &Grant, reason: LossReason) -> Error {
+    let error = if reason == LossReason::Shutdown {
+        closed(HOLD, grant.name())
+    } else {
+        Error::new(ErrorKind::SessionLost, HOLD)
+            .on(format_args!("{:?}", grant.name()))
+            .because(format_args!("the lock was lost, so its work was dropped: {reason}"))
+    };
+    error.with_effect(Effect::Unknown)
 }
 
 /// Holds what was [acquired](Acquire). Dropping it releases that in the background.
 #[must_use = "dropping a guard releases what it holds"]
+#[async_trait]
 pub trait Guard: Debug + Send + Sync {
     /// The grant, which has the token. For several mutexes it is that of the first name.
     fn grant(&self) -> &Grant;
 
     /// Releases what it holds, and returns once another node can acquire that. Stop the protected work
     /// first.
-    fn release(self: Box<Self>) -> BoxFuture<'static, Result<(), Error>>;
+    async fn release(self: Box<Self>) -> Result<(), Error>;
 
     /// Whether all of it is held at this instant, by the local clock alone.
     fn is_valid(&self) -> bool {
@@ -73,8 +160,8 @@ pub trait Guard: Debug + Send + Sync {
     }
 
     /// Waits until any of it is lost, and returns the reason.
-    fn lost(&self) -> BoxFuture<'_, LossReason> {
-        Box::pin(self.grant().lost())
+    async fn lost(&self) -> LossReason {
+        self.grant().lost().await
     }
 
     /// Makes `txn` require that all of it is still held. See [`Grant::fence`].
@@ -129,15 +216,16 @@ fn boxed(guard: impl Guard + 'static) -> Box<dyn Guard> {
 /// Implements [`Acquire`] with the two calls of a recipe.
 macro_rules! acquire {
     ($($recipe:ty: |$it:ident| $wait:expr, $try:expr;)*) => {$(
+        #[async_trait]
         impl Acquire for $recipe {
-            fn acquire(&self) -> BoxFuture<'_, Result<Box<dyn Guard>, Error>> {
+            async fn acquire(&self) -> Result<Box<dyn Guard>, Error> {
                 let $it = self;
-                Box::pin(async move { $wait.await.map(boxed) })
+                $wait.await.map(boxed)
             }
 
-            fn try_acquire(&self) -> BoxFuture<'_, Result<Option<Box<dyn Guard>>, Error>> {
+            async fn try_acquire(&self) -> Result<Option<Box<dyn Guard>>, Error> {
                 let $it = self;
-                Box::pin(async move { Ok($try.await?.map(boxed)) })
+                Ok($try.await?.map(boxed))
             }
         }
     )*};
@@ -157,13 +245,14 @@ acquire! {
 /// Implements [`Guard`] for a type that derefs to its grant.
 macro_rules! guard {
     ($($guard:ty: $release:ident;)*) => {$(
+        #[async_trait]
         impl Guard for $guard {
             fn grant(&self) -> &Grant {
                 self
             }
 
-            fn release(self: Box<Self>) -> BoxFuture<'static, Result<(), Error>> {
-                Box::pin((*self).$release())
+            async fn release(self: Box<Self>) -> Result<(), Error> {
+                (*self).$release().await
             }
         }
     )*};
@@ -178,21 +267,22 @@ guard! {
     Slot: release;
 }
 
+#[async_trait]
 impl Guard for LockAllGuard {
     fn grant(&self) -> &Grant {
         self.first_grant()
     }
 
-    fn release(self: Box<Self>) -> BoxFuture<'static, Result<(), Error>> {
-        Box::pin((*self).release())
+    async fn release(self: Box<Self>) -> Result<(), Error> {
+        (*self).release().await
     }
 
     fn is_valid(&self) -> bool {
         self.is_valid()
     }
 
-    fn lost(&self) -> BoxFuture<'_, LossReason> {
-        Box::pin(self.lost())
+    async fn lost(&self) -> LossReason {
+        self.lost().await
     }
 
     fn fence(&self, txn: Txn) -> Txn {

@@ -301,9 +301,12 @@ impl fmt::Display for ErrorKind {
     }
 }
 
-/// The causes of `error`, the nearest first. Their number is bounded, because they can form a cycle.
+/// How many causes of an error are read. They can form a cycle.
+pub(crate) const CAUSES_MAX: usize = 32;
+
+/// The causes of `error`, the nearest first.
 pub(crate) fn causes_of(error: &dyn std::error::Error) -> impl Iterator<Item = &dyn std::error::Error> {
-    std::iter::successors(error.source(), |error| error.source()).take(32).map(|cause| cause as _)
+    std::iter::successors(error.source(), |error| error.source()).take(CAUSES_MAX).map(|cause| cause as _)
 }
 
 /// Appends each of `causes` that `text` does not contain yet. Many errors repeat their cause.

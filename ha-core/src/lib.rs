@@ -48,7 +48,7 @@
 //! | [`FencingGate`] | refuses replaced holders, for resources outside the store |
 //! | [`probe`] | answers for `/health` and `/leader` |
 //! | [`Error`], [`ErrorKind`], [`Effect`] | what went wrong, and whether it changed anything |
-//! | [`Failure`], [`with_causes`] | the error of a handler |
+//! | [`Failure`], [`FailureError`], [`with_causes`] | the error of a handler |
 //! | [`memory`] | the store in the memory of one process |
 //! | [`PasswordSource`] | a password that changes while the node runs |
 //! | [`setting`] | how settings are read that people write |
@@ -56,6 +56,7 @@
 //!
 //! # Features
 //!
+//! * `axum`: the answers of [`probe`] are responses of axum.
 //! * `cron`: cron expressions for [`job`]s.
 //! * `metrics`: metrics for a recorder of the `metrics` crate, listed in the module `metrics`.
 //! * `test-util`: helpers for the tests of the backends in this repository.
@@ -108,6 +109,8 @@ mod session;
 // Engine: runs the state machine of a recipe.
 mod engine;
 mod report;
+#[doc(hidden)]
+pub mod supervisor;
 
 // Recipes, and the traits that they share.
 pub mod acquire;
@@ -138,7 +141,7 @@ mod testing;
 
 pub use coordinator::{Coordinator, CoordinatorBuilder, Health};
 pub use error::{Effect, Error, ErrorKind};
-pub use failure::{Failure, with_causes};
+pub use failure::{Failure, FailureError, with_causes};
 pub use fence::Fence;
 pub use gate::{Entered, FencingGate, StaleToken};
 pub use session::{

@@ -28,7 +28,7 @@ use crate::coordinator::Coordinator;
 use crate::election::{Leader, LeaderObserver, Observation};
 use crate::session::{Stall, Standing};
 
-/// A status code and what to send with it.
+/// A status code and what to send with it. With the feature `axum`, a handler of axum can return it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer<B> {
     status: u16,
@@ -56,6 +56,14 @@ impl<B: Serialize> Answer<B> {
         // The bodies of this module are structures of texts and numbers, which always have a JSON
         // form.
         serde_json::to_string(&self.body).unwrap_or_default()
+    }
+}
+
+#[cfg(feature = "axum")]
+impl<B: Serialize> axum_core::response::IntoResponse for Answer<B> {
+    fn into_response(self) -> axum_core::response::Response {
+        let status = http::StatusCode::from_u16(self.status).unwrap_or(http::StatusCode::SERVICE_UNAVAILABLE);
+        (status, [(http::header::CONTENT_TYPE, "application/json")], self.to_json()).into_response()
     }
 }
 

@@ -1,9 +1,10 @@
 //! Elections.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::stream;
-use ha::election::Observation;
+use ha::election::{Leadership, Observation};
 use ha::{Heartbeat, LossReason};
 use pyo3::prelude::*;
 use serde_json::json;
@@ -12,6 +13,7 @@ use crate::guard::{Guard, Held};
 use crate::home::Home;
 use crate::node::Node;
 use crate::operation::Operation;
+use crate::supervisor::Supervisor;
 use crate::value::{Data, Result};
 
 #[pyclass(frozen, module = "hatk._native")]
@@ -66,12 +68,15 @@ impl Election {
     /// A guard for each term. The node stands from a poll until it is elected.
     fn terms(&self) -> Result<Operation> {
         Ok(Operation::of_stream(stream::unfold(self.0.get()?.clone(), |election| async {
-            let term = election.campaign().await.map(|leadership| {
-                let predecessor = json!(leadership.predecessor());
-                Guard::new(leadership.grant(), Held::Leadership(leadership)).with(predecessor)
-            });
-            Some((term, election))
+            Some((election.campaign().await.map(guard), election))
         })))
+    }
+
+    /// The next term. Other nodes go first while `supervisor` holds this one back.
+    fn term_under(&self, supervisor: &Supervisor) -> Result<Operation> {
+        let election = self.0.get()?.clone();
+        let supervisor = Arc::clone(supervisor.0.get()?);
+        Ok(Operation::of(async move { election.campaign_under(&supervisor).await.map(guard) }))
     }
 
     /// The term of this node, if it leads. That guard does not resign.
@@ -109,4 +114,9 @@ impl Election {
             Some((Ok(Data::of(leader)), observer))
         })))
     }
+}
+
+fn guard(leadership: Leadership) -> Guard {
+    let predecessor = json!(leadership.predecessor());
+    Guard::new(leadership.grant(), Held::Leadership(leadership)).with(predecessor)
 }

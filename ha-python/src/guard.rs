@@ -10,6 +10,7 @@ use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
 use ha::partition::OwnedPartition;
 use ha::runtime::Runtime;
 use ha::slots::Slot;
+use ha::supervisor::{RETURNED, Rule};
 use ha::work_set::Claim;
 use ha::{Coordinator, Error, ErrorKind, Fence, Grant, LossReason};
 use pyo3::prelude::*;
@@ -221,12 +222,20 @@ impl Guard {
         Ok(matches!(&*lock(self.held.get()?), Some(Held::Partition(owned)) if owned.partition().is_removed()))
     }
 
-    /// Reports that the work of a partition has failed.
-    fn report_failure(&self, reason: &str) -> Result<()> {
-        if let Some(Held::Partition(owned)) = &*lock(self.held.get()?) {
-            owned.report_failure(reason);
+    /// Reports that the work of a partition has failed. After a fatal failure the process leaves.
+    fn report_failure(&self, reason: &str, is_fatal: bool) -> Result<()> {
+        match &*lock(self.held.get()?) {
+            Some(Held::Partition(owned)) if is_fatal => owned.report_fatal_failure(reason),
+            Some(Held::Partition(owned)) => owned.report_failure(reason),
+            _ => {}
         }
         Ok(())
+    }
+
+    /// The pause before the work of a partition restarts; `None` if the partition was released.
+    fn next_pause(&self, first: Option<Duration>) -> Result<Option<Duration>> {
+        let Some(Held::Partition(owned)) = &*lock(self.held.get()?) else { return Ok(None) };
+        Ok(Some(owned.next_pause(first.map_or(Rule::LASTING, Rule::restarting_after))))
     }
 
     /// Lets go. It does nothing the second time, and in a fork.
@@ -265,12 +274,15 @@ impl Guard {
         }))
     }
 
-    /// Ends a term as failed. It does nothing the second time, and in a fork.
-    fn fail_term(&self, reason: String) -> Operation {
+    /// Ends a term whose work has failed or returned. It does nothing the second time, and in a fork.
+    fn end_term(&self, failure: Option<String>) -> Operation {
         let held = self.take().ok().flatten();
         Operation::of(async move {
             let Some(Held::Leadership(leadership)) = held else { return Ok(()) };
-            leadership.fail(&reason).await
+            match failure {
+                Some(reason) => leadership.fail(&reason).await,
+                None => leadership.resign_because(RETURNED).await,
+            }
         })
     }
 

@@ -32,6 +32,7 @@ mod rate;
 mod registry;
 mod runner;
 mod store;
+mod supervisor;
 mod testing;
 mod value;
 mod work_set;
@@ -56,6 +57,7 @@ mod _native {
         registry::Registry,
         runner::{Outcome, Runner},
         store::{Collection, Entry, Transaction},
+        supervisor::Supervisor,
         testing::{crash, expire, set_cut},
         value::set_exceptions,
         work_set::WorkSet,

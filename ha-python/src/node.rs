@@ -156,6 +156,11 @@ impl Node {
         })
     }
 
+    /// What keeps the calls of this node waiting, if it knows of anything.
+    fn obstacle(&self) -> Option<String> {
+        self.get().ok()?.obstacle()
+    }
+
     fn shutting_down(&self) -> Result<Operation> {
         Ok(Operation::of(self.get()?.shutting_down().map(Ok)))
     }

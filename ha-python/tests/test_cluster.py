@@ -130,3 +130,16 @@ def test_an_unknown_name_is_refused(hatk_cluster, fault):
     hatk_cluster.connect("a")
     with pytest.raises(ValueError, match=r"'A': pass one of the names \['a'\]"):
         getattr(hatk_cluster, fault)("A")
+
+
+def test_a_change_of_settings_waits_through_an_outage_unless_it_has_a_timeout(hatk_cluster):
+    node = hatk_cluster.connect("a", ttl=2)
+    steps = node.work_set("steps")
+    hatk_cluster.cut("a")
+    until(lambda: not node.health().session)
+    with pytest.raises(hatk.Timeout, match="has no session with the store"):
+        steps.set_max_running(1, timeout=0.1)
+    changing = in_thread(steps.set_max_running, 3)
+    hatk_cluster.heal("a")
+    changing.result(PATIENCE)
+    assert steps.limits().max_running == 3

@@ -154,3 +154,31 @@ def test_an_exception_of_a_leader_is_the_reason_of_its_term_and_a_problem(local)
         ("resigned", None),
     ]
     assert [it["cause"] for it in node.inspect.problems()] == ["no-leader"]
+
+
+def test_a_term_whose_work_returns_is_resigned_with_that_reason(local):
+    node, tokens = local.open("a"), []
+    election = node.election("timers")
+    in_thread(lambda: election.run(lambda term: tokens.append(term.token), restart_work=0.01))
+    until(lambda: len(tokens) >= 2)
+    assert node.inspect.election("timers")["terms"][-1]["reason"] == "its work has returned"
+
+
+def test_a_node_whose_run_keeps_raising_no_longer_preempts(local):
+    def fail(term):
+        raise ConnectionRefusedError("no database")
+
+    for _ in range(3):
+        sick = local.open("sick")
+        with pytest.raises(ConnectionRefusedError):
+            sick.election("timers", priority=9).run(fail)
+        sick.close(PATIENCE)
+    healthy = local.open("healthy")
+    with healthy.election("timers"):
+        in_thread(local.open("sick").election("timers", priority=9).run, lambda term: None)
+
+        def priorities():
+            candidates = healthy.inspect.election("timers")["candidates"]
+            return [it["priority"] for it in candidates if it["node"] == "sick"]
+
+        assert until(priorities) == [-(2**31)]

@@ -131,7 +131,7 @@ def test_work_that_ends_early_is_restarted_with_a_larger_token_and_alone(local, 
 def test_partitions_are_deleted_only_once_they_have_no_member(local, caplog):
     node, operator = local.open("a"), local.open()
     running = in_thread(node.partitions("sensors", 2).run, lambda partition: None)
-    until(lambda: "or set `restart_work`" in caplog.text)
+    until(lambda: "returned before a revocation" in caplog.text)
     with pytest.raises(hatk.Conflict):
         operator.steer(PATIENCE).delete_partitions("sensors")
     node.close(PATIENCE)
@@ -253,6 +253,30 @@ def test_a_name_that_keeps_failing_is_a_problem(local):
     until(lambda: any(message in str(problem) for problem in node.inspect.problems()))
     node.stop(PATIENCE)
     run.result(PATIENCE)
+
+
+def test_a_member_whose_run_keeps_raising_is_held_back_when_it_returns(local):
+    def fail(partition):
+        raise ConnectionRefusedError("no database")
+
+    healthy = local.open("healthy")
+    in_thread(healthy.partitions("sensors", 4).run, idle_until_revoked)
+    for _ in range(3):
+        sick = local.open("sick")
+        with pytest.raises(ConnectionRefusedError):
+            sick.partitions("sensors", 4).run(fail)
+        sick.close(PATIENCE)
+    running = in_thread(local.open("sick").partitions("sensors", 4).run, fail)
+    message = "are kept from sick for a while"
+    until(lambda: any(message in str(problem) for problem in healthy.inspect.problems()))
+    assert not running.done()
+
+
+def test_work_that_returns_is_restarted_by_default(local):
+    tokens = []
+    in_thread(local.open().partitions("sensors", 1).run, lambda it: tokens.append(it.token))
+    until(lambda: len(tokens) >= 2)
+    assert tokens[0] < tokens[1]
 
 
 def test_a_running_member_grows_the_count_and_is_replaced(local):

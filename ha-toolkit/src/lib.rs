@@ -25,11 +25,6 @@
 //! # }
 //! ```
 //!
-//! A backend implements two traits. [`spi::Backend`] opens sessions, and a [`spi::Session`] renews
-//! itself, commits guarded transactions, lists and watches. Each recipe is a struct that is written
-//! once on top of them, so it runs the same protocol on every store. A store that can only compare
-//! and swap implements [`cas::CasStore`] and [`cas::Objects`] instead.
-//!
 //! These pages describe the API. The [`manual`] has a tutorial and a guide for each task.
 //!
 //! | you want | look at |
@@ -50,7 +45,8 @@
 //! | to log or count what happens to the session | [`Event`], [`events`] |
 //! | `/health` and `/leader`; readiness for systemd | [`probe`]; [`systemd`] |
 //! | to run several of these, and to stop gracefully | [`Coordinator::run`], [`Coordinator::serve`] |
-//! | code that works with any lock | [`acquire`] |
+//! | to run work under a lock; code that works with any lock | [`acquire`] |
+//! | to bound a call that waits through an outage | [`Coordinator::timeout`] |
 //! | to test handlers, schedules and failover | [`testing`] |
 //!
 //! # Features
@@ -74,21 +70,15 @@
 //! * `etcd-lite`, `zk-lite`, `redis-lite`, `postgres-lite`, `mysql-lite`, `kubernetes-lite`: the same
 //!   stores without TLS. `tls` adds it with `aws-lc-rs`, as the features above do, `tls-ring` with `ring`,
 //!   and `tls-own-provider` with the default provider that the service installs in `rustls`.
+//! * `axum`: the answers of [`probe`] are responses of axum.
 //! * `cron`: cron expressions and time zones for [`job`]s.
 //! * `metrics`: counters and histograms, listed in `ha::metrics`.
 //! * `tower`: a service of `tower` as the handler of a work-set.
 //!
 //! # Writing a backend
 //!
-//! A service depends on this crate alone. A backend of your own is built on `ha-core`, whose modules
-//! are also available under `ha::`. [`docs/writing-a-backend.md`](crate::manual) builds one.
-//!
-//! | module | what it has |
-//! |---|---|
-//! | [`cas`] | an engine for any store that can compare and swap |
-//! | [`spi`] | the contract between the recipes and a store |
-//! | [`backend`] | the parts that backends share, and the registration of a URL scheme |
-//! | [`runtime`], [`setting`] | clocks and tasks; parsers of settings |
+//! A service depends on this crate alone. A backend of your own is built on [`ha_core`], whose documentation has
+//! the contract and the parts that backends share. [`docs/writing-a-backend.md`](crate::manual) builds one.
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod backends;
@@ -109,8 +99,8 @@ pub use config::Config;
 pub use config::StoreUrl;
 
 pub use ha_core::{
-    Coordinator, Effect, Error, ErrorKind, Event, Failure, Fence, FencingGate, Grant, Health, Heartbeat,
-    LossReason, Stall, Timing, Token, with_causes,
+    Coordinator, Effect, Error, ErrorKind, Event, Failure, FailureError, Fence, FencingGate, Grant, Health,
+    Heartbeat, LossReason, Stall, Timing, Token, with_causes,
 };
 pub use ha_core::{
     acquire, election, group, inspect, job, lock, memory, moving, partition, probe, rate, registry, slots,
@@ -121,8 +111,9 @@ pub use ha_core::{
 #[doc(no_inline)]
 pub use ha_core::manual;
 
-// Mostly for authors of backends, but the recipes return types of `runtime` and `spi` too.
-pub use ha_core::{backend, cas, runtime, setting, spi};
+// For authors of backends and for the tools of this project. The documentation of `ha-core` has them.
+#[doc(hidden)]
+pub use ha_core::{backend, cas, runtime, setting, spi, supervisor};
 
 #[cfg(feature = "metrics")]
 pub use ha_core::metrics;

@@ -2,13 +2,14 @@
 //!
 //! | to test | use |
 //! |---|---|
-//! | one call of a handler | [`Attempt::for_test`], [`Occurrence::for_test`] |
+//! | one call of a handler | [`Attempt::for_test`], [`Occurrence::for_test`], [`Partition::for_test`] |
 //! | code that takes a [`Grant`](crate::Grant) or a [`Guard`](crate::acquire::Guard) | a [`MockGrant`] |
 //! | code that takes a [`View`](crate::group::View) | [`view`] and [`member`] |
 //! | schedules, retries, crashes and network partitions | a [`Cluster`], with `#[tokio::test(start_paused = true)]` |
 //!
 //! [`Attempt::for_test`]: crate::work_set::Attempt::for_test
 //! [`Occurrence::for_test`]: crate::job::Occurrence::for_test
+//! [`Partition::for_test`]: crate::partition::Partition::for_test
 
 mod mocks;
 

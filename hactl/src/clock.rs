@@ -19,37 +19,3 @@ pub(crate) async fn sleep_until(instant: Instant) {
         tokio::time::sleep(instant.saturating_since(now()).min(Duration::from_secs(3_600))).await;
     }
 }
-
-/// Exponential backoff from one second to one minute.
-#[derive(Debug, Default)]
-pub(crate) struct Backoff {
-    failures: u32,
-}
-
-impl Backoff {
-    pub(crate) const LONGEST: Duration = Duration::from_secs(60);
-
-    pub(crate) fn next(&mut self) -> Duration {
-        let pause = Duration::from_secs(1 << self.failures.min(6)).min(Self::LONGEST);
-        self.failures = self.failures.saturating_add(1);
-        pause
-    }
-
-    pub(crate) fn reset(&mut self) {
-        self.failures = 0;
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn pauses_double_up_to_a_minute() {
-        let mut backoff = Backoff::default();
-        let seconds: Vec<u64> = (0..8).map(|_| backoff.next().as_secs()).collect();
-        assert_eq!(seconds, [1, 2, 4, 8, 16, 32, 60, 60]);
-        backoff.reset();
-        assert_eq!(backoff.next().as_secs(), 1);
-    }
-}

@@ -10,10 +10,11 @@ use clap::error::{ContextKind, ErrorKind};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use ha::spi::Scope;
+use ha::supervisor::{Rule, Streak};
 use rustix::process::Signal;
 use toml::{Table, Value};
 
-use crate::clock::{self, Backoff};
+use crate::clock;
 use crate::daemon::{Control, Daemon, Exit, Startup};
 use crate::disk::Disk;
 use crate::failure::{Failure, Result};
@@ -198,7 +199,7 @@ impl Task {
     async fn keep_running(self, daemon: &Daemon, control: Control) -> Table {
         match &self.work {
             Work::Run(options) => {
-                let record = run::Record::new(daemon, options);
+                let record = run::Record::new(daemon, options).await;
                 self.repeat(record.entry(), &control, async || {
                     run::unit(daemon, options, &record, &control).await
                 })
@@ -221,19 +222,18 @@ impl Task {
     }
 
     async fn repeat(&self, entry: &Entry, control: &Control, work: impl AsyncFn() -> Result<Exit>) {
-        let mut backoff = Backoff::default();
+        let mut streak: Streak = Streak::new(Rule::LASTING);
         while control.stop_signal().is_none() {
             let began = clock::now();
             let ended = Box::pin(work()).await;
             if control.stop_signal().is_some() {
                 break;
             }
-            if clock::now() > began + Backoff::LONGEST {
-                backoff.reset();
-            }
+            streak.on_run(clock::now().saturating_since(began));
             // A `[[run]]` task reports the failures of its command itself.
             let has_failed = !ended.as_ref().is_ok_and(|_| matches!(self.work, Work::Run(_)));
-            let (pause, how) = (backoff.next(), ended.map_or_else(|it| it.to_string(), |it| it.to_string()));
+            let (pause, how) =
+                (streak.pause(clock::now()), ended.map_or_else(|it| it.to_string(), |it| it.to_string()));
             tracing::warn!("{} starts again in {pause:?}: {how}", self.location);
             let failure = has_failed.then(|| format!("it has ended: {how}"));
             entry.update(|task| task.troubles.end = failure);

@@ -21,7 +21,34 @@ const SAMPLES: [&str; 3] = ["docs/samples", "examples/recipes", "examples/tiny-b
 const PAGES: [&str; 3] = ["README.md", "ha-toolkit/README.md", "docs"];
 
 /// The steps of the changelog that a sample needs.
-const STEPS: &[Step] = &[];
+const STEPS: &[Step] = &[
+    Step {
+        file: "docs/guides/testing.md",
+        old: "{Acquire, BoxFuture, Guard}",
+        new: "{Acquire, Guard, async_trait}",
+    },
+    Step { file: "docs/guides/testing.md", old: "impl Acquire for", new: "#[async_trait]\nimpl Acquire for" },
+    Step {
+        file: "docs/guides/testing.md",
+        old: "fn acquire(&self) -> BoxFuture<'_, Result<Box<dyn Guard>, ha::Error>> {",
+        new: "async fn acquire(&self) -> Result<Box<dyn Guard>, ha::Error> {",
+    },
+    Step {
+        file: "docs/guides/testing.md",
+        old: "fn try_acquire(&self) -> BoxFuture<'_, Result<Option<Box<dyn Guard>>, ha::Error>> {",
+        new: "async fn try_acquire(&self) -> Result<Option<Box<dyn Guard>>, ha::Error> {",
+    },
+    Step {
+        file: "docs/guides/testing.md",
+        old: "Box::pin(async { Ok(Box::new(MockGrant::new(\"mock\", 7).await?) as _) })",
+        new: "Ok(Box::new(MockGrant::new(\"mock\", 7).await?))",
+    },
+    Step {
+        file: "docs/guides/testing.md",
+        old: "Box::pin(async { self.acquire().await.map(Some) })",
+        new: "self.acquire().await.map(Some)",
+    },
+];
 
 /// Replaces `old` by `new` in a file of the release.
 struct Step {

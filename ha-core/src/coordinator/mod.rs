@@ -34,7 +34,10 @@ use crate::partition::Partitions;
 use crate::rate::{Rate, RateLimit};
 use crate::registry::Registry;
 use crate::runtime::Runtime;
-use crate::session::{Connection, Events, Grant, Shared, Stall, Standing, closed, crashes, format};
+use crate::session::failures::FailureLog;
+use crate::session::{
+    Connection, Events, Grant, Kind, Shared, Stall, Standing, closed, crashes, format, waiting,
+};
 use crate::slots::Slots;
 use crate::spi::{Backend, Capabilities};
 use crate::steer::Steering;
@@ -352,6 +355,7 @@ impl Coordinator {
     ///
     /// # Cancel safety
     /// Each of those sessions may or may not be ended.
+    #[doc(hidden)]
     pub async fn report_crashes(&self, is_dead: impl FnMut(&Neighbour) -> bool) -> Result<Vec<Crash>, Error> {
         let own = if self.capabilities().ends_sessions { self.0.connection.process() } else { None };
         let Some(own) = own else {
@@ -370,6 +374,7 @@ impl Coordinator {
     /// that an observer can write briefly. Returns `None` if this coordinator is not an observer.
     ///
     /// The new node has a thread of its own, and does not end with this coordinator.
+    #[doc(hidden)]
     #[must_use]
     pub fn writer(&self) -> Option<CoordinatorBuilder> {
         self.0.connection.writer().cloned().map(CoordinatorBuilder::on_own_thread)
@@ -434,6 +439,53 @@ impl Coordinator {
         }
     }
 
+    /// Waits for `call` of this coordinator for at most `limit`.
+    ///
+    /// Calls that acquire something, or that change items, settings or names, wait through an outage of the
+    /// store. Bound them where you cannot wait, as in the handler of a request:
+    ///
+    /// ```
+    /// # use ha_core as ha;
+    /// # use std::sync::Arc;
+    /// # use std::time::Duration;
+    /// # use ha::{Coordinator, memory::MemoryBackend};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), ha::Error> {
+    /// # let node = Coordinator::builder(Arc::new(MemoryBackend::new())).node("a").connect().await?;
+    /// let mails = node.work_set::<u32>("mails")?;
+    /// node.timeout(Duration::from_secs(5), mails.add("welcome", &7)).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    /// Those of `call`. `Timeout` at the limit, with what this node knows of the cause. The call is dropped
+    /// then, so the effect is [`Unknown`](crate::Effect::Unknown).
+    ///
+    /// # Cancel safety
+    /// As `call`.
+    pub async fn timeout<T>(
+        &self,
+        limit: Duration,
+        call: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
+        waiting::bounded(self.shared(), limit, call).await
+    }
+
+    /// What keeps the calls of this node waiting, if it knows of anything.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn obstacle(&self) -> Option<String> {
+        waiting::obstacle(self.shared())
+    }
+
+    /// The failures of this node's work in the recipe `name`, for a [`Supervisor`](crate::supervisor::Supervisor).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn failures(&self, kind: Kind, name: &str) -> FailureLog {
+        FailureLog::new(self.shared(), kind, name)
+    }
+
     /// Runs `service` until it ends or SIGTERM or SIGINT arrives, and then
     /// [shuts down](Self::shutdown) within 25 seconds. So other nodes take over at once, also after an
     /// error or a panic.
@@ -454,13 +506,14 @@ impl Coordinator {
     /// ```
     ///
     /// The service need not watch for the shutdown. It is dropped once the handlers of its recipes have
-    /// finished. Pass other work that has to finish to [`serve`](Self::serve).
+    /// finished. Until then, its own calls that would begin new work, such as `campaign`, do not return.
+    /// Pass other work that has to finish to [`serve`](Self::serve).
     ///
     /// The signals no longer end the process, even after the call.
     ///
     /// # Errors
     /// The error of `service`, or else that of [`shutdown_on_signal`](Self::shutdown_on_signal). During a
-    /// shutdown, a `Closed` from `service` counts as success if `E` is [`Error`] or a `Box<dyn Error>`.
+    /// shutdown, a `Closed` counts as success, also inside an error of another type.
     ///
     /// # Panics
     /// If `service` panics, after the shutdown.
@@ -472,7 +525,7 @@ impl Coordinator {
         service: impl Future<Output = Result<T, E>>,
     ) -> impl Future<Output = Result<(), E>>
     where
-        E: From<Error> + 'static,
+        E: From<Error> + fmt::Debug,
     {
         // Kubernetes kills a pod after 30 seconds, and closing the session can take five.
         self.run_with_deadline(Duration::from_secs(25), service)
@@ -491,7 +544,7 @@ impl Coordinator {
         service: impl Future<Output = Result<T, E>>,
     ) -> impl Future<Output = Result<(), E>>
     where
-        E: From<Error> + 'static,
+        E: From<Error> + fmt::Debug,
     {
         // A service is a large future, and each `async fn` on its way would hold a copy.
         service::run(self, deadline, Box::pin(service))
@@ -518,9 +571,9 @@ impl Coordinator {
     /// latest it starts a second before `deadline`, or after half of the time if that is later.
     /// Handlers, runs and servers are dropped then, and the items are given back without a failure.
     ///
-    /// Each `run_with` returns `Ok` once its work has ended. So does the `run` of a job or a
-    /// work-set, while any other `run` returns `Closed`. A claim that you took manually is lost in
-    /// the first phase, but you can still complete it.
+    /// Each call that runs handlers returns `Ok` once its work has ended. Only [`Election::run`] returns
+    /// `Closed`, because it lacks the output of its work. A claim that you took manually is lost in the first
+    /// phase, but you can still complete it.
     ///
     /// # Errors
     /// `Timeout` when something was still held at the deadline. The error names it.
@@ -601,7 +654,8 @@ impl Coordinator {
     /// with a warning. So a client that keeps a stream open cannot prevent the exit.
     ///
     /// # Errors
-    /// `ServerFailed`, with the server's error as the source. `Closed` in a fork.
+    /// `ServerFailed`, with the server's error as the source, unless that is the `Closed` of the shutdown.
+    /// `Closed` in a fork.
     ///
     /// # Cancel safety
     /// Dropping the future drops the server.

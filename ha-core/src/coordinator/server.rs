@@ -1,8 +1,9 @@
 //! Runs a server of the service as work that a shutdown lets finish.
 
+use super::service::is_closed;
 use crate::error::{Error, ErrorKind};
 use crate::log;
-use crate::session::{Control, Counted, Shared};
+use crate::session::{Control, Counted, Shared, as_work};
 
 const OPERATION: &str = "serve requests";
 
@@ -17,10 +18,12 @@ where
     let _serving = Serving { shared, counted: Some(shared.servers().enter()) };
     tokio::select! {
         biased;
-        served = server => served.map_err(|error| {
-            let error = error.into();
-            Error::new(ErrorKind::ServerFailed, OPERATION).because(&error).with_source(error)
-        }),
+        served = as_work(server) => match served.map_err(E::into) {
+            Err(error) if !(shared.is_shutting_down() && is_closed(&error)) => {
+                Err(Error::new(ErrorKind::ServerFailed, OPERATION).because(&error).with_source(error))
+            }
+            _ => Ok(()),
+        },
         () = shared.until_closing() => {
             log::warn!(
                 "the shutdown no longer waits for a server; check that it is told to stop, and that its \

@@ -1,12 +1,13 @@
 //! Runs a service, and shuts its coordinator down however the service ends.
 
-use std::any::Any;
+use std::fmt::Debug;
 use std::pin::pin;
 use std::time::Duration;
 
 use super::Coordinator;
 use crate::contain::{Contained, Panic};
 use crate::error::{Error, ErrorKind};
+use crate::session::as_parts;
 
 pub(super) async fn run<T, E>(
     node: &Coordinator,
@@ -14,11 +15,11 @@ pub(super) async fn run<T, E>(
     service: impl Future<Output = Result<T, E>>,
 ) -> Result<(), E>
 where
-    E: From<Error> + 'static,
+    E: From<Error> + Debug,
 {
     let shared = node.shared();
     // The output may hold a guard, which the shutdown would wait for.
-    let service = Contained::new(async { service.await.map(drop) });
+    let service = Contained::new(as_parts(shared, async { service.await.map(drop) }));
     let mut on_signal = pin!(node.shutdown_on_signal(deadline));
     let ended = tokio::select! {
         // The signals are caught before the service begins.
@@ -35,11 +36,10 @@ where
     }
 }
 
-/// Whether `error` is a `Closed`, perhaps in a box.
-fn is_closed(error: &dyn Any) -> bool {
-    let own = error.downcast_ref::<Error>();
-    let own = own.or_else(|| error.downcast_ref::<Box<dyn std::error::Error>>()?.downcast_ref());
-    let own =
-        own.or_else(|| error.downcast_ref::<Box<dyn std::error::Error + Send + Sync>>()?.downcast_ref());
-    own.is_some_and(|error| error.kind() == ErrorKind::Closed)
+/// Whether `error` reports the `Closed` of a shutdown, as that of a spawned task can.
+///
+/// No trait leads to the causes of all error types: neither `anyhow::Error` nor a `Box` is an `Error`. But
+/// each of them shows its causes in `Debug`, as does a type that has kept only the message.
+pub(super) fn is_closed(error: &impl Debug) -> bool {
+    format!("{error:?}").contains(&format!(": {}, the coordinator ", ErrorKind::Closed))
 }

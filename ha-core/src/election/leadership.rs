@@ -12,6 +12,7 @@ use crate::failure::Failure;
 use crate::names::Name;
 use crate::session::commands::Successor;
 use crate::session::{Grant, LossReason, closed};
+use crate::supervisor::RETURNED;
 
 /// The leadership of an election, while this node holds it. Derefs to [`Grant`]: watch
 /// [`lost`](Grant::lost), and pass the [`token`](Grant::token) on. The token is the term.
@@ -176,8 +177,12 @@ impl Deref for Leadership {
 }
 
 impl Held for Leadership {
-    async fn give_up(self, failure: Option<&Failure>) -> Result<(), Error> {
-        self.resign_as(failure.map(|failure| Ending::new(TermEnd::Failed, failure.reason()))).await
+    async fn give_up(self, ended: Option<&Result<(), Failure>>) -> Result<(), Error> {
+        match ended {
+            None => self.resign().await,
+            Some(Ok(())) => self.resign_because(RETURNED).await,
+            Some(Err(failure)) => self.fail(failure.reason()).await,
+        }
     }
 }
 

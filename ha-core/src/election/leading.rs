@@ -5,7 +5,7 @@ use std::fmt;
 use super::office::Office;
 use crate::defects::{Bug, planted};
 use crate::error::Error;
-use crate::session::{Grant, closed};
+use crate::session::{Grant, closed, unless_stopping};
 use crate::token::Token;
 
 /// Reports whether this node leads an election at this instant, without a request to the store.
@@ -46,7 +46,7 @@ use crate::token::Token;
 /// ```
 ///
 /// A service whose leader only answers requests can campaign with
-/// `election.run_with((), async |(), _| Ok(()))`.
+/// `election.run_with((), |(), _| std::future::pending())`.
 ///
 /// # Guarantees
 /// It reports that this node leads exactly while the grant of a term [is valid](Grant::is_valid).
@@ -114,9 +114,8 @@ impl Leading {
     pub async fn changed_from(&self, known: Option<Token>) -> Result<Option<Token>, Error> {
         if known.is_none() {
             let began = self.office.callers().began.wait_for(self.office.shared(), |_| self.token()).await;
-            return began
-                .map(Some)
-                .ok_or_else(|| closed("wait for a change of role", self.office.name().as_str()));
+            let began = began.ok_or_else(|| closed("wait for a change of role", self.office.name().as_str()));
+            return unless_stopping(began).await.map(Some);
         }
         if let Some(grant) = self.grant().filter(|grant| Some(grant.token()) == known) {
             grant.lost().await;

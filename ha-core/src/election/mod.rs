@@ -28,6 +28,8 @@ use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
 
+use futures_util::TryFutureExt;
+
 pub use leadership::{Leadership, TransferError};
 pub use leading::Leading;
 pub use observer::{Leader, LeaderObserver, Observation};
@@ -43,7 +45,8 @@ use crate::failure::Failure;
 use crate::log;
 use crate::names::Name;
 use crate::note::Note;
-use crate::session::{Grant, Heartbeat, Shared, closed, guarded};
+use crate::session::{Grant, Heartbeat, Kind, Shared, as_work, closed, guarded, unless_stopping};
+use crate::supervisor::{FailureLog, HOLD_BACK, Rule, Supervisor};
 use crate::token::Ttl;
 use crate::visible::Visible;
 use driver::ElectionCallers;
@@ -225,13 +228,13 @@ impl Election {
     #[must_use]
     pub fn term_heartbeat(mut self, heartbeat: &Heartbeat) -> Self {
         if planted(Bug::StandbyMustFeed) {
-            return self.heartbeat(heartbeat);
+            return self.campaign_while(heartbeat);
         }
         self.candidacy.heartbeats.attach(heartbeat, self.office.shared().runtime());
         self
     }
 
-    /// Resigns and does not campaign while `heartbeat` is not fed, so a standby has to feed it too.
+    /// Campaigns and leads only while `heartbeat` is fed, so a standby has to feed it too.
     /// Use it for a condition of the node, such as a reachable database. For work that runs only on the
     /// leader, use [`term_heartbeat`](Self::term_heartbeat).
     ///
@@ -239,7 +242,7 @@ impl Election {
     /// candidacy says so in its [health](crate::Health::stalls), and operators see a
     /// [problem](crate::inspect::Problem) if no other node leads.
     #[must_use]
-    pub fn heartbeat(self, heartbeat: &Heartbeat) -> Self {
+    pub fn campaign_while(self, heartbeat: &Heartbeat) -> Self {
         if !self.office.shared().is_forked() {
             self.office.callers().heartbeats.attach(heartbeat, self.office.shared().runtime());
             driver::monitor_heartbeats(&self.office);
@@ -282,9 +285,25 @@ impl Election {
             )
         };
         let since = shared.runtime().now();
-        let leadership = log::in_span(span, self.stand()).await?;
+        let leadership = unless_stopping(log::in_span(span, self.stand()).await).await?;
         shared.meters().waited(self.office.callers().office, shared.runtime().now().saturating_since(since));
         Ok(leadership)
+    }
+
+    /// Like [`campaign`](Self::campaign), but with the lowest priority while `supervisor` holds this node
+    /// back. So it leads only if no other node can.
+    #[doc(hidden)]
+    pub async fn campaign_under(&self, supervisor: &Supervisor) -> Result<Leadership, Error> {
+        if let Some(until) = supervisor.held_back_until() {
+            let mut last = self.clone();
+            last.candidacy.is_held_back = true;
+            tokio::select! {
+                biased;
+                leadership = last.campaign() => return leadership,
+                () = self.office.shared().runtime().sleep_until(until) => {}
+            }
+        }
+        self.campaign().await
     }
 
     /// Campaigns unless a node leads, and returns `None` once another one has won.
@@ -354,7 +373,8 @@ impl Election {
     ///   Tasks that the handler has spawned must watch [`Grant::cancellation`].
     /// * After an error or a panic, the term ends as [failed](Leadership::fail), so another node can
     ///   lead. This node campaigns again after a pause, which doubles from a second to a minute.
-    /// * If the handler returns `Ok`, this node stays the leader.
+    /// * After three failures in a row, all other candidates go first for ten minutes, also after a restart.
+    /// * If the handler returns `Ok`, this node resigns, and pauses likewise. So no leader is idle.
     ///
     /// # Errors
     /// As [`campaign`](Self::campaign), except that a shutdown is no error.
@@ -368,12 +388,33 @@ impl Election {
         Fut: Future<Output = Result<(), Failure>> + Send,
     {
         let work = move |leadership: &Leadership| handler(state.clone(), leadership.grant());
-        holding::run(self.office.shared(), || self.campaign(), work).await?;
+        let shared = self.office.shared();
+        let log = FailureLog::new(shared, Kind::Election, self.name());
+        let supervisor = Supervisor::resume(log, Rule::LASTING, HOLD_BACK).await;
+        holding::run(shared, &supervisor, || self.campaign_under(&supervisor), work).await?;
         // It must not look like a shutdown if the second coordinator was dropped.
         match self.office.second() {
             Some(second) if !self.office.shared().is_shutting_down() => second.end_run(shuts_down()),
             _ => Ok(()),
         }
+    }
+
+    /// Like [`run_with`](Self::run_with), for a function with any error type, such as `anyhow::Error`. A
+    /// closure has to name its error type here, so pass closures to `run_with`.
+    ///
+    /// # Errors
+    /// As [`run_with`](Self::run_with).
+    ///
+    /// # Cancel safety
+    /// As [`run_with`](Self::run_with).
+    pub async fn run_fn<S, F, Fut, E>(&self, state: S, mut handler: F) -> Result<(), Error>
+    where
+        S: Clone + Send,
+        F: FnMut(S, Grant) -> Fut + Send,
+        Fut: Future<Output = Result<(), E>> + Send,
+        E: Into<Failure>,
+    {
+        self.run_with(state, move |state, grant| handler(state, grant).map_err(E::into)).await
     }
 
     /// Runs `work` whenever this node leads. When `work` ends by itself, this resigns and returns
@@ -405,7 +446,7 @@ impl Election {
     /// # Errors
     /// As [`campaign`](Self::campaign). In a shutdown the work is dropped at once, unless it may
     /// [drain](Self::drain_at_shutdown). `Closed` follows when the running handlers of this
-    /// coordinator have ended too.
+    /// coordinator have ended too. [`Coordinator::run`](crate::Coordinator::run) counts that as success.
     ///
     /// # Cancel safety
     /// Dropping the future drops the work, then resigns in the background.
@@ -416,7 +457,7 @@ impl Election {
     {
         loop {
             let leadership = self.next_term().await?;
-            let ended = guarded(&leadership, work(leadership.grant())).await;
+            let ended = as_work(guarded(&leadership, work(leadership.grant()))).await;
             leadership.resign().await?;
             if let Some(output) = ended {
                 return Ok(output);
@@ -441,7 +482,7 @@ impl Election {
     ) -> Result<T, Error> {
         loop {
             let leadership = self.next_term().await?;
-            let ended = guarded(&leadership, work(state, leadership.grant())).await;
+            let ended = as_work(guarded(&leadership, work(state, leadership.grant()))).await;
             leadership.resign().await?;
             if let Some(output) = ended {
                 return Ok(output);

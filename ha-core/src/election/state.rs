@@ -73,6 +73,8 @@ pub(super) const TRANSFER: &str = "transfer leadership";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Candidacy {
     pub(super) priority: i32,
+    /// It campaigns with the lowest priority. As a leader it gives way only to one above its own.
+    pub(super) is_held_back: bool,
     pub(super) address: Option<String>,
     pub(super) preempt: bool,
     pub(super) note: Note,
@@ -85,6 +87,7 @@ impl Default for Candidacy {
     fn default() -> Self {
         Self {
             priority: 0,
+            is_held_back: false,
             address: None,
             preempt: true,
             note: Note::default(),
@@ -797,7 +800,7 @@ impl State {
         let candidacy = waiter.candidacy.clone();
         let value = encode(&CandidateRecord {
             node: self.node.as_str().into(),
-            priority: candidacy.priority,
+            priority: if candidacy.is_held_back { i32::MIN } else { candidacy.priority },
             preempt: Some(candidacy.preempt),
             since: Some(Timestamp::of(context.wall)),
             job_commands: true,

@@ -45,7 +45,7 @@ use crate::engine::{Engine, Latest};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::report::Reading;
-use crate::session::{Shared, closed};
+use crate::session::{Shared, closed, unless_stopping};
 use crate::spi::Stamp;
 use driver::GroupCallers;
 use observer::{Log, ViewState};
@@ -188,7 +188,8 @@ impl Group {
         profile.check("join group", &identity.node)?;
         let join = |caller| Request::Join { caller, profile: Box::new(profile) };
         let cancel = |membership| Request::Cancel { membership };
-        self.engine.call_or_cancel("join group", &self.engine.callers.joins, join, cancel).await
+        let joined = self.engine.call_or_cancel("join group", &self.engine.callers.joins, join, cancel).await;
+        unless_stopping(joined).await
     }
 
     /// Returns the current view.

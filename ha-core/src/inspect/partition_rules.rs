@@ -52,8 +52,13 @@ impl Judged for PartitionsInfo {
 impl PartitionsInfo {
     fn judge_failures(&self, found: &mut Findings<'_>) {
         let troubles = &self.troubles;
-        for OfNode { node, partitions, reason, .. } in &troubles.failing {
-            let message = format!("keep failing on {node}, at {}: {reason}", first_few(partitions));
+        for OfNode { node, partitions, reason, is_excused, .. } in &troubles.failing {
+            let names = first_few(partitions);
+            let message = if *is_excused {
+                format!("keep failing at {names} on several members, now on {node}: {reason}")
+            } else {
+                format!("keep failing on {node}, at {names}: {reason}")
+            };
             found.add(Cause::Retrying, None, message);
         }
         for OfNode { node, reason, .. } in &troubles.held_back {

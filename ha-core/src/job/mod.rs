@@ -20,6 +20,8 @@ mod schedule;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::TryFutureExt;
+
 pub use record::{JobCommand, LastRun};
 pub use run::{Occurrence, Run};
 pub use schedule::Schedule;
@@ -31,8 +33,9 @@ use crate::log;
 use crate::names::{Key, Name};
 use crate::report::Reading;
 use crate::runtime::{Backoff, for_deadlines, within};
+use crate::session::failures::is_same_node;
 use crate::session::stalls::Retries;
-use crate::session::{Client, Grant, Kind, Shared, admit_data, guarded};
+use crate::session::{Client, Grant, Kind, Shared, admit_data, as_work, guarded};
 use crate::spi::{Entry, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::time::Timestamp;
@@ -179,7 +182,7 @@ impl Job {
     {
         let mut work = move |run: &Run| handler(state.clone(), run.occurrence());
         loop {
-            let run = match self.next().await {
+            let run = match as_work(self.next()).await {
                 Ok(run) => run,
                 Err(error) => return self.shared.end_run(error),
             };
@@ -187,7 +190,7 @@ impl Job {
             let due = run.due();
             let working =
                 Failure::catch(async { work(&run).await.err().map(|it| Failure::of(it.into_reason())) });
-            let Some(failure) = guarded(&run, self.until_deadline(working)).await else {
+            let Some(failure) = as_work(guarded(&run, self.until_deadline(working))).await else {
                 log::warn!(%job, %due, "a run is cut short, and is not repeated");
                 continue;
             };
@@ -198,6 +201,24 @@ impl Job {
                 log::warn!(%error, "the end of a run is not recorded");
             }
         }
+    }
+
+    /// Like [`run_with`](Self::run_with), for a function with any error type, such as `anyhow::Error`. A
+    /// closure has to name its error type here, so pass closures to `run_with`.
+    ///
+    /// # Errors
+    /// As [`run_with`](Self::run_with).
+    ///
+    /// # Cancel safety
+    /// As [`run_with`](Self::run_with).
+    pub async fn run_fn<S, F, Fut, E>(&self, state: S, mut handler: F) -> Result<(), Error>
+    where
+        S: Clone + Send,
+        F: FnMut(S, Occurrence) -> Fut + Send,
+        Fut: Future<Output = Result<(), E>> + Send,
+        E: Into<work_set::Failure>,
+    {
+        self.run_with(state, move |state, run| handler(state, run).map_err(E::into)).await
     }
 
     /// Waits until this node gets a run, also through outages and pauses.
@@ -394,7 +415,8 @@ impl Job {
             let is_news = !txn.operations().is_empty() || history != History::decode(stored.history.as_ref());
             let txn = put(txn, &self.keys.history, stored.history.as_ref(), history.encode());
             let is_recorded = !is_news || self.commit(grant, txn).await?.is_some();
-            let better = history.better_run_than(self.shared.identity().node.as_str());
+            let better =
+                history.better_run_than(|node| is_same_node(self.shared.identity().node.as_str(), node));
             return Ok(is_recorded.then(|| better.map_or(Attempt::NotDue, Attempt::BetterElsewhere)));
         }
         let run = LastRun {

@@ -145,12 +145,12 @@ pub(super) struct Upcoming {
 }
 
 impl History {
-    /// The token of the latest run, if that has succeeded, and the last one of `node` has not.
+    /// The token of the latest run, if that has succeeded, and the last one of this node has not.
     ///
     /// The history forgets that failure after [`RUNS_KEPT`] runs, so the node gets another try.
-    pub(super) fn better_run_than(&self, node: &str) -> Option<Token> {
+    pub(super) fn better_run_than(&self, is_own: impl Fn(&str) -> bool) -> Option<Token> {
         let has_succeeded = |run: &LastRun| run.finished.is_some() && run.failure.is_none();
-        let own = self.runs.iter().find(|run| run.node == node)?;
+        let own = self.runs.iter().find(|run| is_own(&run.node))?;
         let latest = self.runs.first()?;
         (has_succeeded(latest) && !has_succeeded(own) && !planted(Bug::SickNodeKeepsItsRuns))
             .then_some(latest.token)

@@ -4,7 +4,7 @@
 //! simulator fails if a recipe stores such an entry.
 
 use crate::names::{Collection, Key};
-use crate::session::{commands, crashes, format};
+use crate::session::{commands, crashes, failures, format};
 use crate::stored::{Content, Declaration, Rule, collections};
 use crate::{election, group, job, lock, partition, rate, store, work_set};
 
@@ -26,6 +26,7 @@ pub(super) fn rule_of(collection: &Collection) -> Option<Rule> {
         format::STORED,
         commands::record::STORED,
         crashes::STORED,
+        failures::STORED,
         store::STORED,
         lock::STORED,
         election::STORED,

@@ -20,9 +20,11 @@ use crate::engine::{Callers, Driver, Engine, Latest};
 use crate::error::ErrorKind;
 use crate::log;
 use crate::names::Name;
+use crate::session::failures::FailureLog;
 use crate::session::stalls::Retries;
-use crate::session::{Event, Grant, Lifetime, LossReason, Shared};
+use crate::session::{Event, Grant, Kind, Lifetime, LossReason, Shared};
 use crate::spi::{Capabilities, Guard, Stamp, Txn};
+use crate::streak::Streak;
 use crate::sync::lock;
 use crate::time::Instant;
 use crate::token::Ttl;
@@ -43,6 +45,8 @@ pub(super) struct OwnerCallers {
     offers: Latest<Offers>,
     /// The valid grants, by partition. One token covers many partitions, so it is no key.
     held: Mutex<BTreeMap<u32, Held>>,
+    /// The pauses of the partitions whose work keeps ending, by their names.
+    pub(super) pauses: Mutex<BTreeMap<Name, Streak>>,
     /// Passes [`Delivery::Ceased`] on to the group.
     on_ceased: Mutex<Option<OnCeased>>,
 }
@@ -162,6 +166,9 @@ impl Driver for FencedOwner {
                 if let Some(on_ceased) = &*lock(&callers.on_ceased) {
                     on_ceased(member);
                 }
+            }
+            Delivery::Remember(memo) => {
+                FailureLog::new(shared, Kind::Partitions, engine.name().as_str()).store("", memo)
             }
             Delivery::Corrupt(error) => log::error!(%error, "cannot read the partitions of this member"),
         }

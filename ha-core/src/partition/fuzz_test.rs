@@ -86,6 +86,7 @@ fn an_acknowledgement_is_read_back_also_after_a_mutation() {
                 probe: random.number() as u32,
                 failing: set(random),
                 blocked: set(random),
+                failed: set(random),
                 reason: random.text(),
             },
             scheme: if random.flag() { Scheme::Named } else { Scheme::Numbered },

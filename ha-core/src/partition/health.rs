@@ -3,6 +3,8 @@
 //! The [owner](super::owner) judges its own work. The [planner](super::planner) then spares a member on
 //! which everything fails, and the [report](super::report) turns the same facts into problems.
 
+use std::collections::BTreeSet;
+
 use super::record::MAX_PARTITIONS;
 use crate::codec::{Reader, Writer};
 
@@ -21,6 +23,13 @@ pub(crate) enum Fitness {
     OnTrial = 3,
 }
 
+impl Fitness {
+    /// Whether the member takes itself for the cause of its failures.
+    pub(super) fn is_blamed(self) -> bool {
+        matches!(self, Self::HeldBack | Self::OnTrial)
+    }
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Health {
     pub(super) fitness: Fitness,
@@ -33,9 +42,17 @@ pub(super) struct Health {
     pub(super) blocked: Vec<u32>,
     /// The reason of one of the failures.
     pub(super) reason: String,
+    /// Partitions that have kept failing on it lately, though they may have moved. The last release has no
+    /// such field.
+    pub(super) failed: Vec<u32>,
 }
 
 impl Health {
+    /// The partitions that keep failing on the member, or have done so lately.
+    pub(super) fn suspects(&self) -> BTreeSet<u32> {
+        self.failing.iter().chain(&self.failed).copied().collect()
+    }
+
     pub(super) fn write(&self, out: &mut Writer) {
         if *self == Self::default() {
             return;
@@ -45,6 +62,7 @@ impl Health {
         out.set(&self.failing);
         out.set(&self.blocked);
         out.bytes(self.reason.as_bytes());
+        out.set(&self.failed);
     }
 
     pub(super) fn read(from: &mut Reader<'_>) -> Option<Self> {
@@ -60,6 +78,7 @@ impl Health {
             failing: from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize))?,
             blocked: from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize))?,
             reason: String::from_utf8(from.bytes()?.to_vec()).ok()?,
+            failed: from.set(MAX_PARTITIONS, &mut (MAX_PARTITIONS as usize)).unwrap_or_default(),
         })
     }
 }

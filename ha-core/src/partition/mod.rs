@@ -63,7 +63,9 @@ use crate::group::{Presence, Profile};
 use crate::log;
 use crate::names::Name;
 use crate::report::Reading;
-use crate::session::{Shared, closed};
+use crate::session::failures::FailureLog;
+use crate::session::{Kind, Shared, closed};
+use crate::streak::Rule;
 use crate::visible::Visible;
 use assignor::Policy;
 use driver::OwnerCallers;
@@ -128,8 +130,8 @@ pub struct Partitions {
     options: Options,
     profile: Profile,
     fenced: bool,
-    /// The first pause before work that has ended is restarted.
-    restart_after: Option<Duration>,
+    /// What [`restart_work`](Self::restart_work) has set.
+    restarts: Option<Rule>,
     policy: Policy,
     planner: Arc<dyn Planner>,
     group: Group,
@@ -173,7 +175,7 @@ impl Partitions {
             options,
             profile: Profile::new(),
             fenced: false,
-            restart_after: None,
+            restarts: None,
             policy,
             planner: Arc::new(Sticky::new()),
             group,
@@ -216,8 +218,8 @@ impl Partitions {
         self
     }
 
-    /// Makes [`run`](Self::run) call the work of a partition again if it returns before a
-    /// revocation, or panics. The other partitions keep running.
+    /// Sets the pause before the work of a partition is called again, after it has failed or has returned
+    /// before a revocation. [`run`](Self::run) then also survives a panic of the work.
     ///
     /// The first pause is about `after`, which counts as at least 10 ms and at most a day. It
     /// doubles with each restart of that partition, up to a minute or `after`, whichever is longer.
@@ -227,9 +229,9 @@ impl Partitions {
     /// work has spawned are [cancelled](crate::Grant::cancellation) first. A revocation cuts the
     /// pause short.
     ///
-    /// Default: work is not called again, and a panic ends `run`.
+    /// Default: a second, and a panic ends `run`.
     pub fn restart_work(mut self, after: Duration) -> Self {
-        self.restart_after = Some(after.clamp(Duration::from_millis(10), Duration::from_secs(24 * 60 * 60)));
+        self.restarts = Some(Rule::restarting_after(after));
         self
     }
 
@@ -332,10 +334,11 @@ impl Partitions {
         if self.options.scheme == Scheme::Numbered {
             self.refuse_wrong_count().await?;
         }
+        let earlier = FailureLog::new(&self.shared, Kind::Partitions, self.name()).recall().await.pop();
         self.follow_membership();
         let membership = self.group.join(self.profile.clone()).await?;
         self.group.linger(self.options.drains_at_shutdown);
-        self.engine.request(Request::Begin(self.options.clone()));
+        self.engine.request(Request::Begin(Options { earlier, ..self.options.clone() }));
         let scheme = self.options.scheme;
         let stop = CancellationToken::new();
         driver::run_for_assignor(

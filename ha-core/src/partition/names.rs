@@ -18,6 +18,7 @@ use crate::log;
 use crate::names::Name;
 use crate::report::{Reading, each};
 use crate::runtime::Backoff;
+use crate::session::waiting::Patience;
 use crate::session::{Client, Shared};
 use crate::spi::{Committed, Stamp, Txn};
 use crate::visible::Visible;
@@ -63,7 +64,9 @@ const LEAST_TIME: u64 = 1_000_000_000;
 ///   control character or a space at one end. `TooLarge` beyond [`MAX`](Self::MAX) names in one
 ///   call. Both change nothing.
 /// * `Unsupported` for a change by an observer.
-/// * `Unavailable` during an outage, and the other errors of the [store](crate::store::Store).
+/// * `Unavailable` for a read during an outage, and the other errors of the [store](crate::store::Store). A
+///   change waits through an outage, unless you [bound it](crate::Coordinator::timeout). Its counts then lack
+///   the names of a commit whose answer was lost.
 ///
 /// # Cancel safety
 /// A change of many names takes several commits. If it fails or is dropped, only some may be
@@ -268,11 +271,16 @@ impl Edit<'_> {
 
     async fn retry(&mut self) -> Result<SetOutcome, Error> {
         let mut backoff = Backoff::new(Duration::from_millis(20), Duration::from_secs(2));
-        for _ in 0..CONFLICTS_MAX {
+        let mut patience = Patience::new(&self.list.shared);
+        let mut conflicts = 0;
+        while conflicts < CONFLICTS_MAX {
             match self.attempt().await {
                 Ok(outcome) => return Ok(outcome),
-                Err(Stop::Failed(error)) => return Err(error),
-                Err(Stop::Conflict) => backoff.wait(&**self.list.shared.runtime()).await,
+                Err(Stop::Failed(error)) => patience.after(error).await?,
+                Err(Stop::Conflict) => {
+                    conflicts += 1;
+                    backoff.wait(&**self.list.shared.runtime()).await;
+                }
             }
         }
         Err(self

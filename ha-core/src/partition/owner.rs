@@ -43,6 +43,7 @@ use crate::log;
 use crate::names::Name;
 use crate::session::LossReason;
 use crate::spi::{Listing, Naming, Outcome, Page, SessionId, Stamp, Txn, WatchTarget};
+use crate::streak::Memo;
 use crate::time::Instant;
 use crate::view::View;
 use failures::Failures;
@@ -71,6 +72,8 @@ pub(super) struct Options {
     pub(super) rebalance_after: Duration,
     pub(super) drains_at_shutdown: bool,
     pub(super) min_members: u32,
+    /// The failures of the earlier processes of this node.
+    pub(super) earlier: Option<Memo>,
 }
 
 #[derive(Clone, Debug)]
@@ -87,8 +90,8 @@ pub(super) enum Request {
     Stopped { partition: u32, token: u64 },
     /// The same, and the service wants the partition again under a new grant.
     Restart { partition: u32, token: u64 },
-    /// The work under this grant has failed, after it `ran` for so long.
-    Failed { partition: u32, token: u64, ran: Duration, reason: String },
+    /// The work under this grant has failed, after it `ran` for so long. After a fatal failure the process leaves.
+    Failed { partition: u32, token: u64, ran: Duration, reason: String, is_fatal: bool },
     /// Revoke all partitions, and answer `caller` when they have stopped.
     Leave { caller: u64 },
     /// Ask the assignor to keep the partitions for so long while the node restarts.
@@ -129,6 +132,8 @@ pub(super) enum Delivery {
     },
     /// No partition runs as this member any more, so the group may delete its entry.
     Ceased(Stamp),
+    /// The next process of this node should continue this streak, or none.
+    Remember(Option<Memo>),
     /// The record cannot be decoded.
     Corrupt(Error),
 }
@@ -402,10 +407,13 @@ impl OwnerState {
                     self.record.on_stopped(partition, token, Phase::Ended);
                 }
             }
-            Request::Failed { partition, token, ran, reason } => {
+            Request::Failed { partition, token, ran, reason, is_fatal } => {
                 if let Some(grant) = self.record.grants().get(&partition).filter(|it| it.token == token) {
                     let identity = Identity::of(partition, grant.name.as_ref());
                     self.failures.on_failed(partition, identity, ran, &reason, now);
+                }
+                if is_fatal {
+                    self.failures.on_fatal_failure(partition, &reason, now, out);
                 }
             }
             Request::Leave { caller } => {
@@ -429,8 +437,16 @@ impl OwnerState {
     }
 
     fn on_begin(&mut self, options: Options, now: Instant) {
-        let Options { scheme, count, shrinks, replaces, rebalance_after, drains_at_shutdown, min_members } =
-            options;
+        let Options {
+            scheme,
+            count,
+            shrinks,
+            replaces,
+            rebalance_after,
+            drains_at_shutdown,
+            min_members,
+            earlier,
+        } = options;
         // A join can finish after the shutdown has begun, and must not delay the shutdown.
         self.intent = if self.session.is_closing() { Intent::None } else { Intent::Own };
         self.settles_at = (!rebalance_after.is_zero()).then(|| now + rebalance_after);
@@ -445,7 +461,7 @@ impl OwnerState {
             remembers_tokens: true,
             ..Ack::default()
         };
-        self.failures = Failures::default();
+        self.failures = earlier.map_or_else(Failures::default, |memo| Failures::resumed(&memo, now));
         self.at_shutdown = if drains_at_shutdown { AtShutdown::Drain } else { AtShutdown::Stop };
     }
 
@@ -474,7 +490,7 @@ impl OwnerState {
             self.start_granted(now, out);
             self.settings.health.blocked = self.runs.blocked().collect();
         }
-        self.failures.review(&self.record, &mut self.settings.health, now);
+        self.failures.review(&self.record, &mut self.settings.health, now, out);
         self.answer_announcement(out);
         if self.session.is_down() {
             return;

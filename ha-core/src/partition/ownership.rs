@@ -20,8 +20,10 @@ use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::group::Membership;
 use crate::names::Name;
-use crate::runtime::BoxFuture;
+use crate::runtime::{BoxFuture, jittered};
 use crate::session::{Grant, LossReason, closed};
+use crate::streak::{Rule, Streak};
+use crate::sync::lock;
 use crate::time::Instant;
 
 /// The number of a caller that does not wait for its answer. Real numbers begin at 1.
@@ -270,6 +272,27 @@ impl OwnedPartition {
     /// `reason`. A member on which all work does that gives its partitions to the others for a while.
     /// [`run_with`](super::Partitions::run_with) makes this call by itself.
     pub fn report_failure(&self, reason: &str) {
+        self.report(reason, false);
+    }
+
+    /// Like [`report_failure`](Self::report_failure), for a failure after which this process leaves. A node
+    /// whose processes keep leaving so is held back when it returns.
+    pub fn report_fatal_failure(&self, reason: &str) {
+        self.report(reason, true);
+    }
+
+    /// The pause before the [`restart`](Self::restart) of work that has ended by itself.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn next_pause(&self, rule: Rule) -> Duration {
+        let runtime = self.engine.shared().runtime();
+        let mut pauses = lock(&self.engine.callers.pauses);
+        let streak = pauses.entry(self.partition.name.clone()).or_insert_with(|| Streak::new(rule));
+        streak.on_run(self.held_for());
+        jittered(streak.pause(runtime.now()), runtime.random())
+    }
+
+    fn report(&self, reason: &str, is_fatal: bool) {
         if self.engine.shared().is_forked() {
             return;
         }
@@ -278,6 +301,7 @@ impl OwnedPartition {
             token: self.number,
             ran: self.held_for(),
             reason: reason.to_owned(),
+            is_fatal,
         });
     }
 
@@ -305,6 +329,9 @@ impl Drop for OwnedPartition {
         }
         let partition = self.partition.id;
         let token = self.number;
+        if !self.restarts {
+            lock(&self.engine.callers.pauses).remove(&self.partition.name);
+        }
         self.engine.callers.end(self.engine.shared(), partition, token, LossReason::Released);
         self.engine.request(if self.restarts {
             Request::Restart { partition, token }
@@ -343,6 +370,20 @@ impl Partition {
             drain_until: Arc::default(),
             is_removed: Arc::default(),
         }
+    }
+
+    /// Makes a partition for a test that calls a handler directly. `name` is `None` in a numbered set.
+    /// The handler also needs a grant, such as a `ha::testing::MockGrant`.
+    ///
+    /// # Errors
+    /// `InvalidInput` for an invalid name.
+    pub fn for_test(id: u32, name: Option<&str>) -> Result<Self, Error> {
+        Ok(Self::new(id, name.map(|name| Name::parse_line("partition", name)).transpose()?))
+    }
+
+    /// Revokes a partition of [`for_test`](Self::for_test), and all its clones.
+    pub fn revoke_for_test(&self) {
+        self.revoked.cancel();
     }
 
     /// The number of the partition, counted from 0. The number of a removed name is used again, so

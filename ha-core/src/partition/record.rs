@@ -452,7 +452,10 @@ impl Budget {
             return None;
         }
         let ack = Ack::decode(entry)?;
-        self.used += ack.except.len() + ack.void.len() + ack.health.failing.len() + ack.health.blocked.len();
+        self.used += [&ack.except, &ack.void, &ack.health.failing, &ack.health.blocked, &ack.health.failed]
+            .map(Vec::len)
+            .iter()
+            .sum::<usize>();
         Some(ack)
     }
 }

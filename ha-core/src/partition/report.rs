@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::record::{
-    Budget, KIND, Keys, ListVersion, Numbered, PlanRecord, Scheme, decode_json, decode_plan,
+    Assigned, Budget, KIND, Keys, ListVersion, Numbered, PlanRecord, Scheme, decode_json, decode_plan,
 };
 use super::tokens;
 use super::troubles::{self, Idle, Lack, Troubles};
@@ -118,7 +118,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
     let records = reading.all(&keys.assigned).await?;
     let acks = reading.all(&keys.acks).await?;
     let mut budget = Budget::default();
-    let holders = holders(&records, &acks, &members, &mut budget)?;
+    let mut holders = holders(&records, &acks, &members, &mut budget)?;
     let has_pages = holders.iter().any(|holder| !tokens::paged_in(&holder.record).is_empty());
     let paged = if has_pages { tokens::in_pages(&reading.all(&keys.tokens).await?) } else { BTreeMap::new() };
     let owners = Vec::from_iter(holders.iter().map(|holder| Assignment::of(holder, &paged, reading)));
@@ -144,8 +144,30 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Partit
         let numbers = reading.all(&keys.numbers).await?;
         info.add_names(&list, version, &numbers, &taken)?;
     }
+    holders.extend(held_back_without_record(reading, &keys, &records, &acks, &mut budget).await?);
     info.add_troubles(plan.as_ref(), &holders, reading);
     Ok(Some(info))
+}
+
+/// The members that were held back from their start, and so have never got a record.
+async fn held_back_without_record(
+    reading: &Reading,
+    keys: &Keys,
+    records: &[Entry],
+    acks: &[Entry],
+    budget: &mut Budget,
+) -> Result<Vec<troubles::Member>, Error> {
+    let recorded = BTreeSet::from_iter(records.iter().map(|record| record.key().name()));
+    let mut found = Vec::new();
+    for entry in acks.iter().filter(|ack| !recorded.contains(ack.key().name())) {
+        if let Some(ack) = budget.ack(entry).filter(|ack| ack.health.fitness.is_blamed())
+            && let Some(member) = reading.one(&keys.members.key(entry.key().name().clone())).await?
+            && let Ok(MemberRecord { node, .. }) = serde_json::from_slice(member.value())
+        {
+            found.push(troubles::Member { node, record: Assigned::default(), ack: Some(ack), is_live: true });
+        }
+    }
+    Ok(found)
 }
 
 /// The member behind each of the `records`, ordered by node.
@@ -262,6 +284,7 @@ impl PartitionsInfo {
         for holder in holders {
             troubles.add_member(holder, name_of, reading.began());
         }
+        troubles.add_failures(holders, name_of);
         let unassigned = match named {
             Some(named) => named.unassigned.clone(),
             None => unassigned.iter().map(u32::to_string).collect(),

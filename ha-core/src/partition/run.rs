@@ -5,20 +5,19 @@ use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
-use std::time::Duration;
 
 use futures_core::Stream;
-use futures_util::FutureExt;
+use futures_util::{FutureExt, TryFutureExt};
 
 use super::Partitions;
 use super::ownership::{OwnedPartition, Partition};
 use crate::contain::{Contained, Panic, contain};
-use crate::engine::holding::{FIRST_PAUSE, LONGEST_PAUSE};
 use crate::error::Error;
 use crate::failure::Failure;
 use crate::log;
-use crate::runtime::{Backoff, for_deadlines};
-use crate::session::{Event, Grant, Shared, closed, guarded_as};
+use crate::runtime::{for_deadlines, within};
+use crate::session::{Event, Grant, Shared, as_work, closed, guarded_as};
+use crate::streak::Rule;
 use crate::sync::lock;
 use crate::visible::Visible;
 
@@ -60,11 +59,30 @@ impl Partitions {
         Fut: Future<Output = Result<(), Failure>> + Send,
     {
         let work = move |partition, grant| handler(state.clone(), partition, grant);
-        self.shared.end_run(self.supervise(self.restart_after.or(Some(FIRST_PAUSE)), work).await)
+        self.shared.end_run(self.supervise(false, work).await)
+    }
+
+    /// Like [`run_with`](Self::run_with), for a function with any error type, such as `anyhow::Error`. A
+    /// closure has to name its error type here, so pass closures to `run_with`.
+    ///
+    /// # Errors
+    /// As [`run_with`](Self::run_with).
+    ///
+    /// # Cancel safety
+    /// As [`run_with`](Self::run_with).
+    pub async fn run_fn<S, F, Fut, E>(&self, state: S, mut handler: F) -> Result<(), Error>
+    where
+        S: Clone + Send,
+        F: FnMut(S, Partition, Grant) -> Fut + Send,
+        Fut: Future<Output = Result<(), E>> + Send,
+        E: Into<Failure>,
+    {
+        self.run_with(state, move |state, partition, grant| handler(state, partition, grant).map_err(E::into))
+            .await
     }
 
     /// Joins, and runs `work` for each partition that this process owns, all in the calling task.
-    /// It returns only with an error.
+    /// Returns `Ok` after a shutdown, once all work has ended.
     ///
     /// Work learns of a revocation from [`Partition::revoked`], and may then end by itself within
     /// the [`drain`](Self::drain) time. Its future is dropped after that time, or as soon as the
@@ -72,10 +90,8 @@ impl Partitions {
     /// [`Grant::cancellation`].
     ///
     /// Work that returns before a revocation, or panics, is logged and reported as
-    /// [`Event::PartitionWorkEnded`]. With [`restart_work`](Self::restart_work), it is called again
-    /// after a pause. Otherwise work that has returned keeps its grant, and is not called again
-    /// until the partition has moved. After a panic the process then gives up all partitions, and
-    /// the panic is propagated.
+    /// [`Event::PartitionWorkEnded`]. It is called again after a pause. But without
+    /// [`restart_work`](Self::restart_work), a panic gives up all partitions, and is propagated.
     ///
     /// ```no_run
     /// # use ha_core as ha;
@@ -93,8 +109,7 @@ impl Partitions {
     /// ```
     ///
     /// # Errors
-    /// Those of [`join`](Self::join). `Closed` after a shutdown, once this work and the running
-    /// handlers of the coordinator have ended.
+    /// Those of [`join`](Self::join), except that a shutdown is no error.
     ///
     /// # Cancel safety
     /// Dropping the future drops all work, then leaves in the background.
@@ -103,20 +118,20 @@ impl Partitions {
         F: FnMut(Partition, Grant) -> Fut + Send,
         Fut: Future<Output = ()> + Send,
     {
-        let error =
-            self.supervise(self.restart_after, move |partition, grant| work(partition, grant).map(Ok)).await;
-        Err(self.shared.after_running_work(error).await)
+        let work = move |partition, grant| work(partition, grant).map(Ok);
+        self.shared.end_run(self.supervise(self.restarts.is_none(), work).await)
     }
 
     /// Joins, and calls `on_assigned` for each partition that this process gets. It calls
     /// `on_revoked` when that partition is revoked or its grant is lost. The partition can move
-    /// once the future of `on_revoked` has ended. This returns only with an error.
+    /// once the future of `on_revoked` has ended. This returns `Ok` after a shutdown, once all
+    /// partitions are released.
     ///
     /// During a shutdown `on_revoked` can still lock, add items, use the store and acquire from a
     /// rate limit.
     ///
     /// # Errors
-    /// Those of [`join`](Self::join). `Closed` after a shutdown, once all partitions are released.
+    /// Those of [`join`](Self::join), except that a shutdown is no error.
     ///
     /// # Cancel safety
     /// Dropping the future releases all partitions without calling `on_revoked`, and leaves in the
@@ -137,24 +152,21 @@ impl Partitions {
                 on_revoked(owned.partition()).await;
             }
         };
-        let error = self.drive(begin).await;
-        Err(self.shared.after_running_work(error).await)
+        self.shared.end_run(as_work(self.drive(begin)).await)
     }
 
-    /// Joins, and runs `work` for each partition. `after_failure` is the first pause before work
-    /// that has failed is restarted.
+    /// Joins, and runs `work` for each partition.
     async fn supervise<Fut: Future<Output = Result<(), Failure>>>(
         &self,
-        after_failure: Option<Duration>,
+        resumes_panics: bool,
         mut work: impl FnMut(Partition, Grant) -> Fut,
     ) -> Error {
-        let shared = &*self.shared;
-        let after_return = self.restart_after;
-        let supervisor = Supervisor { shared, after_return, after_failure, pauses: Mutex::default() };
-        self.drive(|owned| {
+        let rule = self.restarts.unwrap_or(Rule::LASTING);
+        let supervisor = Supervisor { shared: &self.shared, rule, resumes_panics };
+        as_work(self.drive(|owned| {
             let work = contain(|| work(owned.partition(), owned.grant())).map(Contained::new);
             supervisor.supervise(Attempt { work, owned })
-        })
+        }))
         .await
     }
 
@@ -209,52 +221,32 @@ enum End {
 /// Runs the work of each partition, and deals with work that ends by itself.
 struct Supervisor<'a> {
     shared: &'a Shared,
-    /// The first pause before work that has returned `Ok` is restarted, if it is.
-    after_return: Option<Duration>,
-    /// The same for an error or a panic.
-    after_failure: Option<Duration>,
-    /// The back-off of each partition that waits for its new grant. A later name may get its number.
-    pauses: Mutex<BTreeMap<u32, (Partition, Backoff)>>,
+    rule: Rule,
+    /// Whether a panic ends all work.
+    resumes_panics: bool,
 }
 
 impl Supervisor<'_> {
     /// Runs the work, and keeps the partition until it is revoked, lost or restarted.
     async fn supervise(&self, attempt: Attempt<impl Future<Output = Result<(), Failure>>>) {
         let Attempt { work, owned } = attempt;
-        let runtime = self.shared.runtime();
-        let began = runtime.now();
-        let paused = lock(&self.pauses).remove(&owned.id());
-        let backoff = paused.filter(|(it, _)| it.name() == owned.partition().name()).map(|(_, it)| it);
         let end = match work {
             Ok(work) => self.guarded(&owned, work).await,
             Err(panic) => End::Panicked(panic),
         };
-        let has_returned = matches!(end, End::Returned);
-        if has_returned && (owned.partition().is_revoked() || !owned.is_valid()) {
+        if matches!(end, End::Returned) && (owned.partition().is_revoked() || !owned.is_valid()) {
             return;
         }
-        let restart_after = if has_returned { self.after_return } else { self.after_failure };
-        self.report(&owned, &end, restart_after.is_some());
-        let Some(first) = restart_after else {
-            if let End::Panicked(panic) = end {
-                panic.resume();
-            }
-            return until_revoked_or_lost(&owned).await;
-        };
-        let longest = first.max(LONGEST_PAUSE);
-        let has_lasted = runtime.now().saturating_since(began) >= longest;
-        let mut backoff = match backoff {
-            Some(backoff) if !has_lasted => backoff,
-            _ => Backoff::new(first, longest),
-        };
-        let pause = runtime.sleep_until(runtime.now() + backoff.pause(runtime.random()));
-        tokio::select! {
-            biased;
-            () = until_revoked_or_lost(&owned) => return,
-            () = pause => {}
+        self.report(&owned, &end);
+        if self.resumes_panics
+            && let End::Panicked(panic) = end
+        {
+            panic.resume();
         }
-        lock(&self.pauses).insert(owned.id(), (owned.partition(), backoff));
-        owned.restart();
+        let pause = owned.next_pause(self.rule);
+        if within(&**self.shared.runtime(), pause, until_revoked_or_lost(&owned)).await.is_none() {
+            owned.restart();
+        }
     }
 
     /// Runs `work` until it ends, its drain time is over, or the grant is lost. In each case the
@@ -282,27 +274,25 @@ impl Supervisor<'_> {
         }
     }
 
-    fn report(&self, owned: &OwnedPartition, end: &End, restarts: bool) {
+    fn report(&self, owned: &OwnedPartition, end: &End) {
         let name = owned.name();
         let partition = owned.id();
         let token = owned.token();
-        let what = match (end, restarts) {
-            (End::Failed(failure), _) => {
+        let what = match end {
+            End::Returned => "has returned before a revocation; it restarts after a pause",
+            End::Failed(failure) => {
+                owned.report_failure(failure.reason());
                 &format!("has failed, and restarts after a pause: {}", Visible(failure.reason()))
             }
-            (End::Panicked(_), true) => "has panicked; it restarts after a pause",
-            (End::Panicked(_), false) => "has panicked; this process gives up all of these partitions",
-            (End::Returned, true) => "has returned before a revocation; it restarts after a pause",
-            (End::Returned, false) => {
-                "has returned before a revocation, and is not called again until the partition has moved; \
-                 wait for `revoked()` in the work, or set `restart_work`"
+            End::Panicked(panic) if self.resumes_panics => {
+                owned.report_fatal_failure(&format!("panicked: {panic}"));
+                "has panicked; this process gives up all of these partitions"
+            }
+            End::Panicked(panic) => {
+                owned.report_failure(&format!("panicked: {panic}"));
+                "has panicked; it restarts after a pause"
             }
         };
-        match end {
-            End::Returned => {}
-            End::Failed(failure) => owned.report_failure(failure.reason()),
-            End::Panicked(panic) => owned.report_failure(&format!("panicked: {panic}")),
-        }
         let handle = owned.partition();
         let partitions = Visible(name);
         let called = Visible(handle.name());

@@ -72,6 +72,8 @@ pub(crate) struct OfNode {
     pub(crate) partitions: Vec<String>,
     pub(crate) reason: String,
     pub(crate) since: Option<Timestamp>,
+    /// Whether all that has failed on it has also failed on another member.
+    pub(crate) is_excused: bool,
 }
 
 /// The entries of one member.
@@ -134,10 +136,24 @@ impl Troubles {
         if !overdue.partitions.is_empty() {
             self.overdue.push(overdue);
         }
-        self.add_failures(member, name_of);
     }
 
-    fn add_failures(&mut self, member: &Member, name_of: impl Fn(u32) -> Option<String>) {
+    /// Adds the failures of all `members`. A partition that has failed on several blames none of them.
+    pub(super) fn add_failures(&mut self, members: &[Member], name_of: impl Fn(u32) -> Option<String>) {
+        let mut seen = BTreeSet::new();
+        let suspects = members.iter().flat_map(|member| &member.ack).flat_map(|ack| ack.health.suspects());
+        let shared = BTreeSet::from_iter(suspects.filter(|partition| !seen.insert(*partition)));
+        for member in members {
+            self.add_failures_of(member, &shared, &name_of);
+        }
+    }
+
+    fn add_failures_of(
+        &mut self,
+        member: &Member,
+        shared: &BTreeSet<u32>,
+        name_of: impl Fn(u32) -> Option<String>,
+    ) {
         let Some(Ack { health, .. }) = &member.ack else { return };
         if planted(Bug::FailingWorkIsWell) {
             return;
@@ -147,11 +163,13 @@ impl Troubles {
             self.barred.push(member.node.clone());
         }
         let failing = health.failing.iter().copied().filter(|partition| granted.contains(partition));
+        let suspects = health.suspects();
         let found = OfNode {
             node: member.node.clone(),
             partitions: failing.filter_map(&name_of).collect(),
             reason: health.reason.clone(),
             since: None,
+            is_excused: !suspects.is_empty() && suspects.is_subset(shared),
         };
         let is_held_back = match health.fitness {
             Fitness::HeldBack => true,
@@ -161,7 +179,7 @@ impl Troubles {
         };
         if !found.partitions.is_empty() {
             self.failing.push(found);
-        } else if is_held_back && name_of(health.probe).is_some() {
+        } else if is_held_back && !found.is_excused && name_of(health.probe).is_some() {
             self.held_back.push(found);
         }
     }

@@ -29,6 +29,7 @@ pub(crate) use inline::{begin, wake, wake_others};
 pub use io_thread::{IoThread, TokioRuntime};
 pub use processes::{ForkGuard, LocalProcesses, Process, Processes};
 pub(crate) use processes::{is_gone, is_same, watch};
+pub(crate) use waiting::jittered;
 pub use waiting::{Backoff, within};
 
 /// A boxed future that can be moved between threads.

@@ -58,8 +58,7 @@ impl Backoff {
     pub fn pause(&mut self, random: u64) -> Duration {
         let base = self.next;
         self.next = (base * 2).min(self.longest);
-        let half = u64::try_from(base.as_micros() / 2).unwrap_or(0).max(1);
-        base * 3 / 4 + Duration::from_micros(random % half)
+        jittered(base, random)
     }
 
     /// Waits for the next pause.
@@ -70,6 +69,12 @@ impl Backoff {
         let pause = self.pause(runtime.random());
         runtime.sleep_until(runtime.now() + pause).await;
     }
+}
+
+/// Places a pause between three and five quarters of its `nominal` length.
+pub(crate) fn jittered(nominal: Duration, random: u64) -> Duration {
+    let half = u64::try_from(nominal.as_micros() / 2).unwrap_or(0).max(1);
+    nominal * 3 / 4 + Duration::from_micros(random % half)
 }
 
 #[cfg(test)]

@@ -25,7 +25,7 @@ use crate::sync::lock;
 /// | attached with | counts | when it is missed |
 /// |---|---|---|
 /// | [`Election::term_heartbeat`](crate::election::Election::term_heartbeat) | while the node leads | the node resigns, and campaigns again once it is fed or the work has ended |
-/// | [`Election::heartbeat`](crate::election::Election::heartbeat) | always | the node resigns, and does not campaign until it is fed |
+/// | [`Election::campaign_while`](crate::election::Election::campaign_while) | always | the node resigns, and does not campaign until it is fed |
 /// | [`CoordinatorBuilder::heartbeat`](crate::CoordinatorBuilder::heartbeat) | always | the node has no session until it is fed |
 ///
 /// If several are attached to the same thing, all of them count. One whose clones are all dropped

@@ -19,6 +19,9 @@
 //! | `watchdog`, `guarded` | end the grants at the deadline, and the work that they guard |
 //! | `shared` | the state that the supervisor shares with the engines |
 //! | `running` | counts the servers and runners that a shutdown waits for |
+//! | `parts` | keeps the `Closed` of a shutdown from the parts of a service |
+//! | `waiting` | lets a change wait through an outage, and says why a call waits |
+//! | `failures` | remembers the failures of work for the next process of this node |
 //! | `admission` | refuses grants or data to a new process on a store with an unsafe set-up |
 //! | `client`, `throttle` | send single requests, and bound how many are under way |
 //! | `commands` | the commands of operators, and how this node obeys them |
@@ -33,6 +36,7 @@ pub(crate) mod commands;
 mod connection;
 pub(crate) mod crashes;
 mod events;
+pub(crate) mod failures;
 pub(crate) mod format;
 mod grant;
 mod guarded;
@@ -43,6 +47,7 @@ mod lifetime;
 mod meters;
 mod outages;
 mod overrun;
+mod parts;
 mod predecessor;
 mod proof;
 pub(crate) mod registration;
@@ -53,6 +58,7 @@ pub(crate) mod stalls;
 mod supervisor;
 mod throttle;
 mod timing;
+pub(crate) mod waiting;
 mod watchdog;
 
 pub use events::{Event, EventObserver, Events};
@@ -76,6 +82,7 @@ pub(crate) use keepalive::Validity;
 pub(crate) use lifetime::Lifetime;
 pub(crate) use meters::AttemptMeters;
 pub(crate) use outages::Outage;
+pub(crate) use parts::{as_parts, as_work, unless_stopping};
 pub(crate) use running::Counted;
 #[cfg(test)]
 pub(crate) use shared::Identity;

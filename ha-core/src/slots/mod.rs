@@ -14,6 +14,8 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
 
+use futures_util::TryFutureExt;
+
 use crate::defects::{Bug, planted};
 use crate::engine::Engine;
 use crate::engine::holding::{self, Held};
@@ -23,7 +25,8 @@ use crate::names::Name;
 use crate::note::Note;
 pub use crate::report::Holder;
 use crate::report::Reading;
-use crate::session::{Grant, LossReason, Shared, closed};
+use crate::session::{Grant, LossReason, Shared, closed, unless_stopping};
+use crate::supervisor::{HOLD_BACK, Rule, Supervisor};
 use driver::SlotCallers;
 use state::{ACQUIRE, Request, State, Want};
 
@@ -124,9 +127,8 @@ impl Slots {
     /// # Guarantees
     /// * When the slot is lost, the handler is dropped first. Tasks that it has spawned must watch
     ///   [`Grant::cancellation`].
-    /// * An error or a panic is logged, and the slot is released. This node asks again after a
-    ///   pause, which doubles from a second to a minute.
-    /// * If the handler returns `Ok`, this node keeps the slot.
+    /// * A handler that fails, panics or returns is logged, and the slot is released. This node asks again
+    ///   after a pause, which doubles from a second to a minute.
     ///
     /// # Errors
     /// As [`acquire`](Self::acquire), except that a shutdown is no error.
@@ -140,7 +142,27 @@ impl Slots {
         Fut: Future<Output = Result<(), Failure>> + Send,
     {
         let work = move |slot: &Slot| handler(state.clone(), slot.ordinal(), slot.grant());
-        holding::run(self.engine.shared(), || self.acquire(), work).await
+        let shared = self.engine.shared();
+        let supervisor = Supervisor::of_process(Arc::clone(shared.runtime()), Rule::LASTING, HOLD_BACK);
+        holding::run(shared, &supervisor, || self.acquire(), work).await
+    }
+
+    /// Like [`run_with`](Self::run_with), for a function with any error type, such as `anyhow::Error`. A
+    /// closure has to name its error type here, so pass closures to `run_with`.
+    ///
+    /// # Errors
+    /// As [`run_with`](Self::run_with).
+    ///
+    /// # Cancel safety
+    /// As [`run_with`](Self::run_with).
+    pub async fn run_fn<S, F, Fut, E>(&self, state: S, mut handler: F) -> Result<(), Error>
+    where
+        S: Clone + Send,
+        F: FnMut(S, u32, Grant) -> Fut + Send,
+        Fut: Future<Output = Result<(), E>> + Send,
+        E: Into<Failure>,
+    {
+        self.run_with(state, move |state, slot, grant| handler(state, slot, grant).map_err(E::into)).await
     }
 
     /// Waits until a slot is free, and takes it. A process that calls this several times holds
@@ -186,7 +208,8 @@ impl Slots {
     async fn take(&self, waits: bool) -> Result<Option<Slot>, Error> {
         let take = |caller| Request::Take(Want { caller, count: self.count, waits, note: self.note.clone() });
         let cancel = |caller| Request::Cancel { caller };
-        self.engine.call_or_cancel(ACQUIRE, &self.engine.callers.takes, take, cancel).await
+        let taken = self.engine.call_or_cancel(ACQUIRE, &self.engine.callers.takes, take, cancel).await;
+        unless_stopping(taken).await
     }
 }
 
@@ -257,7 +280,7 @@ impl Deref for Slot {
 }
 
 impl Held for Slot {
-    async fn give_up(self, _: Option<&Failure>) -> Result<(), Error> {
+    async fn give_up(self, _: Option<&Result<(), Failure>>) -> Result<(), Error> {
         self.release().await
     }
 }

@@ -318,6 +318,12 @@ impl Recorded {
     }
 }
 
+impl Serialize for Recorded {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.decode::<serde_json::Value>().map_err(serde::ser::Error::custom)?.serialize(serializer)
+    }
+}
+
 impl fmt::Debug for Recorded {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Recorded({})", String::from_utf8_lossy(&self.0))

@@ -14,7 +14,8 @@ use crate::engine::{Callers, Driver, Engine, Grants};
 use crate::error::Error;
 use crate::names::Name;
 use crate::rate::clock::read_clock;
-use crate::session::{Grant, Lifetime, LossReason, bridge};
+use crate::session::failures::FailureLog;
+use crate::session::{Grant, Kind, Lifetime, LossReason, bridge};
 use crate::spi::{Guard, Txn};
 
 /// The kind of this recipe's grants, in events and metrics.
@@ -70,9 +71,31 @@ impl Driver for State {
             }
             Delivery::Lost { claim, reason } => end_grant(engine, claim, reason),
             Delivery::Resumed { claims } => resume(engine, claims, life),
+            Delivery::Remember(memo) => failure_log(engine).store("", memo),
             Delivery::ReadClock => read_clock(engine, life, Request::Clock),
         }
     }
+}
+
+fn failure_log(engine: &Engine<State>) -> FailureLog {
+    FailureLog::new(engine.shared(), Kind::WorkSet, engine.name().as_str())
+}
+
+/// Tells the machine if an earlier worker of this node was held back. Claims do not wait for that.
+pub(super) fn recall_failures(engine: &Arc<Engine<State>>) {
+    if engine.shared().is_forked() {
+        return;
+    }
+    let log = failure_log(engine);
+    let weak = Arc::downgrade(engine);
+    let task = async move {
+        if let Some(memo) = log.recall().await.pop()
+            && let Some(engine) = weak.upgrade()
+        {
+            engine.request(Request::Recalled(memo));
+        }
+    };
+    engine.shared().runtime().spawn("failures", Box::pin(task));
 }
 
 /// Gives new claims to their caller, or back to the machine if their session has run out.

@@ -133,7 +133,11 @@ impl Added {
 }
 
 /// The state of an item.
-#[derive(Clone, Debug, PartialEq, Eq)]
+///
+/// It serializes as `{"state": "ready"}`. A done item also has its result as `detail`, and a dead letter its
+/// reason.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "state", content = "detail", rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Status {
     /// The item can be claimed: now, once it is due, or after the earlier items of its key.

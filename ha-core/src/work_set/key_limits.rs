@@ -105,7 +105,7 @@ impl<T> WorkSet<T> {
     /// * `TooLarge` if the keys with limits of their own would have more than 32 KiB together.
     /// * `InUse` while a process of a release without such limits uses the work-set. Those that
     ///   come later can neither claim nor change its items, until the work-set is deleted.
-    /// * The errors of [`Store::commit`](crate::store::Store::commit).
+    /// * The errors of [all changes](super::Settings#changes).
     ///
     /// # Cancel safety
     /// The setting may or may not be changed.

@@ -88,7 +88,7 @@ use crate::error::{Effect, Error, ErrorKind};
 use crate::json;
 use crate::names::{Collection, Key, Name};
 use crate::runtime::{Backoff, BoxFuture};
-use crate::session::{Client, Shared, admit_data, closed};
+use crate::session::{Client, Shared, admit_data, closed, unless_stopping};
 use crate::spi::{Entry, Listing, Order, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
 use crate::view::View;
@@ -391,9 +391,9 @@ impl<T: DeserializeOwned> WorkSet<T> {
             return Ok(Vec::new());
         }
         loop {
-            let tickets =
-                claim_tickets(&self.engine, Policy { prefetch: 0, keep: 0, ..self.policy }, limit, waits)
-                    .await?;
+            let policy = Policy { prefetch: 0, keep: 0, ..self.policy };
+            let tickets = claim_tickets(&self.engine, policy, limit, waits).await;
+            let tickets = unless_stopping(tickets).await?;
             let is_nothing = tickets.is_empty();
             let mut claims = Vec::with_capacity(tickets.len());
             claims.extend(tickets.into_iter().filter_map(Claim::decode));

@@ -15,8 +15,8 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::BytesMut;
-use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use futures_util::{StreamExt, TryFutureExt};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tracing::{Instrument, Span};
@@ -32,7 +32,7 @@ use crate::error::{Error, ErrorKind};
 use crate::failure::Next;
 use crate::log;
 use crate::runtime::{BoxFuture, Instant};
-use crate::session::{AttemptMeters, LossReason, closed, guarded};
+use crate::session::{AttemptMeters, LossReason, as_work, closed, guarded};
 use crate::sync::lock;
 use crate::visible::Visible;
 
@@ -86,6 +86,31 @@ impl<T: DeserializeOwned> WorkSet<T> {
         self.serve(concurrency, Function(move |attempt| handler(state.clone(), attempt))).await
     }
 
+    /// Like [`run_with`](Self::run_with), for a function with any error type, such as `anyhow::Error`. A
+    /// closure has to name its error type here, so pass closures to `run_with`.
+    ///
+    /// # Errors
+    /// As [`run_with`](Self::run_with).
+    ///
+    /// # Cancel safety
+    /// As [`run_with`](Self::run_with).
+    pub async fn run_fn<S, F, Fut, R, E>(
+        &self,
+        concurrency: usize,
+        state: S,
+        mut handler: F,
+    ) -> Result<(), Error>
+    where
+        S: Clone,
+        F: FnMut(S, Attempt<T>) -> Fut,
+        Fut: Future<Output = Result<R, E>> + Send,
+        R: Serialize,
+        E: Into<Failure>,
+    {
+        self.run_with(concurrency, state, move |state, attempt| handler(state, attempt).map_err(E::into))
+            .await
+    }
+
     pub(super) async fn serve(&self, concurrency: usize, mut handler: impl Handler<T>) -> Result<(), Error> {
         self.refuse_observer(RUN)?;
         if concurrency == 0 {
@@ -96,8 +121,9 @@ impl<T: DeserializeOwned> WorkSet<T> {
         let _counted = self.engine.shared().runners().enter();
         let meters = &self.engine.shared().meters().attempts(self.name());
         let mut runner = Runner::new(self.clone(), concurrency)?;
+        super::driver::recall_failures(&self.engine);
         let mut running = FuturesUnordered::new();
-        let end = poll_fn(|cx| {
+        let work = poll_fn(|cx| {
             let mut ended = Vec::new();
             loop {
                 // A refill can arrive while every handler is busy, and it wakes this task only once.
@@ -130,8 +156,8 @@ impl<T: DeserializeOwned> WorkSet<T> {
                 return Poll::Pending;
             }
             runner.end.take().map_or(Poll::Pending, Poll::Ready)
-        })
-        .await;
+        });
+        let end = as_work(work).await;
         // The process may exit next.
         let flush = |caller| Request::Flush { caller };
         drop(self.engine.call(RUN, &self.engine.callers.settles, flush).await);

@@ -53,5 +53,5 @@ where
 }
 
 fn failure(error: impl Into<BoxError>) -> Failure {
-    Failure::of_boxed(error.into())
+    Failure::from(error.into())
 }

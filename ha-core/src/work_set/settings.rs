@@ -16,6 +16,7 @@ use crate::names::Name;
 use crate::rate::Rate;
 use crate::report::Reading;
 use crate::session::Client;
+use crate::session::waiting::patiently;
 use crate::spi::{Entry, Page, Txn};
 use crate::visible::first_few;
 
@@ -26,6 +27,10 @@ const EXTENDED_PROTOCOL: u32 = 2;
 const TOLERANCE_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// The settings of a work-set that apply to all nodes. Each is off by default.
+///
+/// # Changes
+/// A change waits through an outage of the store, unless you [bound it](crate::Coordinator::timeout). It fails
+/// with `Unsupported` on an observer, with `Closed` after a shutdown, and if the store refuses it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -147,22 +152,13 @@ impl<T> WorkSet<T> {
     ///
     /// # Errors
     /// `InUse` if the work-set has no keys and has items, even done ones. Otherwise as
-    /// [`Store::commit`](crate::store::Store::commit).
+    /// [all changes](Settings#changes).
     ///
     /// # Cancel safety
     /// The setting may or may not be changed.
     pub async fn enable_keys(&self, on_dead_letter: OnDeadLetter) -> Result<(), Error> {
         self.refuse_observer(ENABLE)?;
-        if !self.confirm_no_plain_items().await? {
-            // A process that has added items before learns of the keys when the write of its tally fails.
-            let shared = self.engine.shared();
-            for tally in Reading::begin(shared).all(&self.layout().tallies).await? {
-                let txn = Txn::new().update(tally.stamp().clone(), tally.value().clone());
-                drop(Client::of(shared).commit(txn.lasting()).await?);
-            }
-            self.confirm_no_plain_items().await?;
-        }
-        self.set(ENABLE, Fields::KEYS, serde_json::to_value(on_dead_letter).ok()).await
+        patiently(self.engine.shared(), || self.try_enable_keys(on_dead_letter, true)).await
     }
 
     /// Like [`enable_keys`](Self::enable_keys), but changes nothing if the work-set has keys. So the
@@ -175,7 +171,28 @@ impl<T> WorkSet<T> {
     /// The setting may or may not be changed.
     pub async fn ensure_keys(&self, on_dead_letter: OnDeadLetter) -> Result<(), Error> {
         self.refuse_observer(ENABLE)?;
-        if self.read_layout().await?.has_keys() { Ok(()) } else { self.enable_keys(on_dead_letter).await }
+        patiently(self.engine.shared(), || self.try_enable_keys(on_dead_letter, false)).await
+    }
+
+    /// One attempt, from the check for items on. Items may have come during an outage.
+    async fn try_enable_keys(&self, on_dead_letter: OnDeadLetter, overwrites: bool) -> Result<(), Error> {
+        if !overwrites && self.read_layout().await?.has_keys() {
+            return Ok(());
+        }
+        if !self.confirm_no_plain_items().await? {
+            // A process that has added items before learns of the keys when the write of its tally fails.
+            let shared = self.engine.shared();
+            for tally in Reading::begin(shared).all(&self.layout().tallies).await? {
+                let txn = Txn::new().update(tally.stamp().clone(), tally.value().clone());
+                drop(Client::of(shared).commit(txn.lasting()).await?);
+            }
+            self.confirm_no_plain_items().await?;
+        }
+        let set = |fields: &mut Fields| {
+            fields.set(Fields::KEYS, serde_json::to_value(on_dead_letter).ok());
+            Ok(Txn::new())
+        };
+        self.try_change_settings(ENABLE, &set).await
     }
 
     /// Returns whether the work-set has keys. If not, it must have no items.
@@ -205,7 +222,7 @@ impl<T> WorkSet<T> {
     /// An item that is cancelled or removed stops counting at once, before its handler is dropped.
     ///
     /// # Errors
-    /// `InvalidInput` for zero, and the errors of [`Store::commit`](crate::store::Store::commit).
+    /// `InvalidInput` for zero, and the errors of [all changes](Settings#changes).
     ///
     /// # Cancel safety
     /// The setting may or may not be changed.
@@ -225,7 +242,7 @@ impl<T> WorkSet<T> {
     /// runs.
     ///
     /// # Errors
-    /// As [`Store::commit`](crate::store::Store::commit).
+    /// As [all changes](Settings#changes).
     ///
     /// # Cancel safety
     /// The setting may or may not be changed.
@@ -239,7 +256,7 @@ impl<T> WorkSet<T> {
     /// The workers delete them, by their wall clocks. The id can then be added again.
     ///
     /// # Errors
-    /// As [`Store::commit`](crate::store::Store::commit).
+    /// As [all changes](Settings#changes).
     ///
     /// # Cancel safety
     /// The setting may or may not be changed.
@@ -285,7 +302,7 @@ impl<T> WorkSet<T> {
     /// # Errors
     /// `InvalidInput` above a week. `InUse` while a process of a release without this setting works
     /// on the work-set; those that come later claim nothing. Otherwise as
-    /// [`Store::commit`](crate::store::Store::commit).
+    /// [all changes](Settings#changes).
     ///
     /// # Cancel safety
     /// The setting may or may not be changed.
@@ -337,6 +354,14 @@ impl<T> WorkSet<T> {
         change: impl Fn(&mut Fields) -> Result<Txn, Error>,
     ) -> Result<(), Error> {
         self.refuse_observer(operation)?;
+        patiently(self.engine.shared(), || self.try_change_settings(operation, &change)).await
+    }
+
+    async fn try_change_settings(
+        &self,
+        operation: &'static str,
+        change: &impl Fn(&mut Fields) -> Result<Txn, Error>,
+    ) -> Result<(), Error> {
         let shared = self.engine.shared();
         let key = self.layout().settings;
         loop {

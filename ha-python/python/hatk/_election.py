@@ -10,7 +10,7 @@ from . import _holding, _native
 from ._errors import Lost, Timeout
 from ._grant import Acquirable, Grant
 from ._handle import Handle, M, Stream, waits
-from ._values import Duration, describe, seconds
+from ._values import Duration, describe, span
 from ._waiting import Blocking
 
 
@@ -70,8 +70,11 @@ class Term(Grant[M]):
     async def _conclude(self, error: BaseException | None) -> Lost | None:
         loss = self._unwanted_loss()
         if isinstance(error, Exception) and self.is_valid:
-            await self._call(self._guard.fail_term(describe(error)))
+            await self._call(self._guard.end_term(describe(error)))
         return loss
+
+    async def _conclude_return(self) -> None:
+        await self._call(self._guard.end_term(None))
 
 
 class Election(Acquirable["Term[M]", M]):
@@ -89,6 +92,7 @@ class Election(Acquirable["Term[M]", M]):
         second: _native.Node | None = None,
     ) -> None:
         super().__init__(parent, f"election {name!r}")
+        self._name = name
         self._election = _native.Election(self._node, second, name, candidacy)
 
     @waits
@@ -107,8 +111,10 @@ class Election(Acquirable["Term[M]", M]):
         With ``restart_work``, this returns only when the node stops. After work that returns or
         raises, the node resigns, and campaigns again after this pause. The pause doubles each time,
         up to a minute.
+
+        After three failures in a row, other nodes go first for ten minutes, also after a restart.
         """
-        await _holding.run(self, self._acquire_for_block, work, seconds(restart_work))
+        await _holding.run(self, self._name, self._campaign_under, work, span(restart_work))
 
     @waits
     async def campaign(self, timeout: Duration | None = None) -> Term[M]:
@@ -154,6 +160,9 @@ class Election(Acquirable["Term[M]", M]):
 
     async def _campaign(self, timeout: Duration | None) -> Term[M]:
         return Term(self, await self._call(self._election.terms(), timeout))
+
+    async def _campaign_under(self, supervisor: _native.Supervisor) -> Term[M]:
+        return Term(self, await self._call(self._election.term_under(supervisor)))
 
     async def _acquire_for_block(self) -> Term[M]:
         return await self._campaign(None)

@@ -143,6 +143,9 @@ class Grant(Handle[M], Block[Any]):
         """Records how the block has ended, if its kind does that. Returns the loss, if any."""
         return self._unwanted_loss()
 
+    async def _conclude_return(self) -> None:
+        """Records that work which should last has returned, if its kind does that."""
+
 
 class Interruption:
     """Cancels the current task when a grant is lost, as ``asyncio.timeout`` does on expiry."""

@@ -111,8 +111,10 @@ class Handle(Generic[M]):
             raise Closed(f"cannot wait for {self._subject}: closed")
         return polled[0]
 
-    def _timed_out(self, limit: float | None) -> Timeout:
-        return Timeout(f"cannot wait for {self._subject}: timed out after {limit:g} s")
+    def _timed_out(self, limit: float | None, cause: str | None = None) -> Timeout:
+        message = f"cannot wait for {self._subject}: timed out after {limit:g} s"
+        cause = cause or self._node.obstacle()
+        return Timeout(f"{message}; {cause}" if cause else message)
 
     def _use(self, mode: Blocking | Async) -> None:
         self._mode = cast("M", mode)

@@ -73,7 +73,7 @@ class Lock(Acquirable[G, M], Generic[G, M]):
             cause = str(error).partition("timed out, ")[2]
             if not cause:
                 raise self._timed_out(timeout) from None
-            raise Timeout(f"{self._timed_out(timeout)}; {cause}") from None
+            raise self._timed_out(timeout, cause) from None
 
     async def _acquire_for_block(self) -> G:
         return await self._acquire(self._timeout)
@@ -122,7 +122,7 @@ class Slots(Lock["Slot[M]", M]):
         After a loss it waits for the next slot, without a timeout. Exceptions and ``restart_work``
         are as in `Election.run`.
         """
-        await _holding.run(self, lambda: self._acquire(None), work, seconds(restart_work))
+        await _holding.run(self, None, lambda _: self._acquire(None), work, span(restart_work))
 
     async def _wait(self, timeout: float) -> Any:
         return await self._call(self._lock.acquire(True), timeout)

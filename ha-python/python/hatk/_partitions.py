@@ -6,16 +6,16 @@ import contextlib
 import dataclasses
 import functools
 import logging
-import time
 from collections.abc import Iterable, Mapping
+from datetime import timedelta
 from typing import Any, Callable
 
-from . import _handlers, _holding, _native
+from . import _handlers, _native
 from ._errors import Closed, InvalidInput, Timeout
 from ._grant import Grant
 from ._group import Group, Member, Profile, to_member
 from ._handle import Handle, M, Stream, waits
-from ._values import Duration, describe, list_of, seconds, span, whole
+from ._values import Duration, describe, list_of, span, whole
 from ._waiting import Blocking
 
 _log = logging.getLogger("hatk")
@@ -91,7 +91,7 @@ class _Shared(Handle[M]):
         self._profile = profile or Profile()
         options = {**options, "profile": self._profile}
         self._partitions = _native.Partitions(self._node, name, count, options)
-        self._restart_after = seconds(restart_work)
+        self._restart_after = span(restart_work)
         self._ownership: _native.Ownership | None = None
 
     async def _run(self, work: _handlers.Handler, kind: type[Partition[M]]) -> None:
@@ -100,14 +100,14 @@ class _Shared(Handle[M]):
         self._ownership = ownership = await self._call(self._partitions.join(profile))
         assigned = Stream(self, ownership.assigned(), lambda guard: kind(self, guard))
         crew = _handlers.Crew(self, assigned.close)
-        supervisor = _Supervisor(work, self._restart_after)
         try:
             if self._profile is not profile:
                 self.update()
             with contextlib.suppress(StopAsyncIteration):
                 while True:
                     partition = await assigned._step()
-                    crew.start(partition, functools.partial(supervisor.own, partition))
+                    own = functools.partial(_own, partition, work, self._restart_after)
+                    crew.start(partition, own)
         finally:
             try:
                 await crew.end()
@@ -156,9 +156,9 @@ class Partitions(_Shared[M]):
         A coroutine function gets a task for each partition, and a loss cancels it. A plain function
         gets a thread. A partition leaves a live owner only after its work has ended.
 
-        With ``restart_work``, work that returns early or raises is logged, and called again after a
-        pause with a larger token. Without it, work that returns early is not called again before
-        the partition has moved, and an exception ends all work and propagates to the caller.
+        Work that returns early is logged, and called again after a pause with a larger token. With
+        ``restart_work``, so is work that raises. Without it, an exception ends all work and
+        propagates to the caller.
         """
         await self._run(work, Partition)
 
@@ -299,50 +299,32 @@ def planner_of(
     }
 
 
-class _Supervisor:
-    """Runs the work of each partition, and deals with work that ends by itself."""
+async def _own(
+    partition: Partition[Any], work: _handlers.Handler, restart_after: timedelta | None
+) -> None:
+    """Runs the work of a partition, and restarts the partition if that ends by itself."""
+    try:
+        await _call(partition, work, restarts=restart_after is not None)
+        pause = None if partition.is_revoked else partition._guard.next_pause(restart_after)
+        if pause is not None and not await partition._wait_revoked(pause):
+            partition._guard.restart()
+    finally:
+        await partition._release()
 
-    def __init__(self, work: _handlers.Handler, restart_after: float | None) -> None:
-        self._work, self._restart_after = work, restart_after
-        # The last pause of each partition that waits for its new grant. A later name may get its
-        # number.
-        self._pauses: dict[int, tuple[str, float]] = {}
 
-    async def own(self, partition: Partition[Any]) -> None:
-        began = time.monotonic()
-        subject, last_pause = self._pauses.pop(partition.id, ("", 0.0))
-        if subject != partition._subject:
-            last_pause = 0.0
-        try:
-            await self._call(partition)
-            if self._restart_after is None:
-                await partition._wait_revoked(None)
-                return
-            pause = _holding.next_pause(self._restart_after, last_pause, time.monotonic() - began)
-            if not await partition._wait_revoked(pause):
-                self._pauses[partition.id] = (partition._subject, pause)
-                partition._guard.restart()
-        finally:
-            await partition._release()
-
-    async def _call(self, partition: Partition[Any]) -> None:
-        restarts = self._restart_after is not None
-        try:
-            await _handlers.call(self._work, partition)
-        except BaseException as error:
-            if _handlers.is_loss_of(partition, error):
-                return
-            if not restarts or _handlers.ends_the_loop(error):
-                raise
-            _log.exception(
-                "the work of %s has failed; it restarts after a pause", partition._subject
-            )
-            partition._guard.report_failure(describe(error))
+async def _call(partition: Partition[Any], work: _handlers.Handler, restarts: bool) -> None:
+    subject = partition._subject
+    try:
+        await _handlers.call(work, partition)
+    except BaseException as error:
+        if _handlers.is_loss_of(partition, error):
             return
-        if not partition.is_revoked:
-            advice = "wait for `wait_revoked` in it, or set `restart_work`"
-            _log.warning(
-                "the work of %s has returned before a revocation; %s",
-                partition._subject,
-                "it restarts after a pause" if restarts else advice,
-            )
+        is_fatal = not restarts or _handlers.ends_the_loop(error)
+        if _handlers.is_failure(error):
+            partition._guard.report_failure(describe(error), is_fatal)
+        if is_fatal:
+            raise
+        _log.exception("the work of %s has failed; it restarts after a pause", subject)
+        return
+    if not partition.is_revoked:
+        _log.warning("the work of %s has returned before a revocation; it restarts", subject)

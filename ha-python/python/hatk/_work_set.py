@@ -83,19 +83,23 @@ class WorkSet(Handle[M]):
         start: Duration | datetime | None = None,
         headers: Mapping[str, str] | None = None,
         key: ItemId | None = None,
+        timeout: Duration | None = None,
     ) -> bool:
         """Adds an `Item`, unless its id is known, and returns whether it is new.
 
-        So after `Unavailable` it is safe to add it again.
+        It waits through an outage, like each change of items or settings. After a `Timeout` the
+        item may or may not be added, so it is safe to add it again.
         """
         item = Item(id, payload, priority, start, headers or {}, key)
-        [is_new] = await self._call(self._set.add([item._to_native()]))
+        [is_new] = await self._call(self._set.add([item._to_native()]), timeout)
         return bool(is_new)
 
     @waits
-    async def add_all(self, items: Iterable[Item]) -> list[bool]:
+    async def add_all(
+        self, items: Iterable[Item], *, timeout: Duration | None = None
+    ) -> list[bool]:
         """Adds items in as few requests as possible, and returns for each whether it is new."""
-        return list(await self._call(self._set.add([item._to_native() for item in items])))
+        return list(await self._call(self._set.add([item._to_native() for item in items]), timeout))
 
     @waits
     async def run(
@@ -221,25 +225,28 @@ class WorkSet(Handle[M]):
         start: Duration | datetime | None = None,
         headers: Mapping[str, str] | None = None,
         key: ItemId | None = None,
+        timeout: Duration | None = None,
     ) -> bool:
         """Adds an item, replacing any with the same id. Returns false if that one is running."""
         item = Item(id, payload, priority, start, headers or {}, key)
-        return bool(await self._call(self._set.replace(item._to_native())))
+        return bool(await self._call(self._set.replace(item._to_native()), timeout))
 
     @waits
-    async def postpone(self, id: ItemId, delay: Duration) -> bool:
+    async def postpone(
+        self, id: ItemId, delay: Duration, *, timeout: Duration | None = None
+    ) -> bool:
         """Makes an item due after ``delay``, and returns whether it was waiting."""
-        return bool(await self._call(self._set.postpone(id_text(id), span(delay))))
+        return bool(await self._call(self._set.postpone(id_text(id), span(delay)), timeout))
 
     @waits
-    async def cancel(self, id: ItemId) -> bool:
+    async def cancel(self, id: ItemId, *, timeout: Duration | None = None) -> bool:
         """Ends an item that waits or runs on any node, and returns whether there was one."""
-        return bool(await self._call(self._set.cancel(id_text(id))))
+        return bool(await self._call(self._set.cancel(id_text(id)), timeout))
 
     @waits
-    async def redrive(self, id: ItemId) -> bool:
+    async def redrive(self, id: ItemId, *, timeout: Duration | None = None) -> bool:
         """Makes a dead letter ready again, and returns whether it was one."""
-        return bool(await self._call(self._set.redrive(id_text(id))))
+        return bool(await self._call(self._set.redrive(id_text(id)), timeout))
 
     @waits
     async def redrive_dead_letters(
@@ -283,9 +290,9 @@ class WorkSet(Handle[M]):
         return int(await self._call(self._set.remove_done(span(older_than))))
 
     @waits
-    async def remove(self, id: ItemId) -> bool:
+    async def remove(self, id: ItemId, *, timeout: Duration | None = None) -> bool:
         """Deletes an item in any state, and returns whether it existed."""
-        return bool(await self._call(self._set.remove(id_text(id))))
+        return bool(await self._call(self._set.remove(id_text(id)), timeout))
 
     @waits
     async def delete(self, *, with_items: bool = False) -> bool:
@@ -310,7 +317,9 @@ class WorkSet(Handle[M]):
         )
 
     @waits
-    async def enable_keys(self, on_dead_letter: Literal["block", "skip"] = _BLOCK) -> None:
+    async def enable_keys(
+        self, on_dead_letter: Literal["block", "skip"] = _BLOCK, *, timeout: Duration | None = None
+    ) -> None:
         """Lets items have a ``key``. Items of one key start in the order of their additions.
 
         They run one at a time, unless `set_key_limit` allows more.
@@ -326,27 +335,31 @@ class WorkSet(Handle[M]):
         if on_dead_letter not in ("block", "skip"):
             raise InvalidInput(f'on_dead_letter is "block" or "skip", not {on_dead_letter!r}')
         if on_dead_letter is _BLOCK:
-            await self._call(self._set.ensure_keys())
+            await self._call(self._set.ensure_keys(), timeout)
         else:
-            await self._call(self._set.enable_keys(on_dead_letter == "skip"))
+            await self._call(self._set.enable_keys(on_dead_letter == "skip"), timeout)
 
     @waits
-    async def set_max_running(self, most: int | None) -> None:
+    async def set_max_running(self, most: int | None, *, timeout: Duration | None = None) -> None:
         """Limits how many items all workers hold in total. ``None`` lifts the limit."""
-        await self._call(self._set.set_max_running(most and whole("a limit", most)))
+        await self._call(self._set.set_max_running(most and whole("a limit", most)), timeout)
 
     @waits
-    async def set_rate_limit(self, rate: str | None) -> None:
+    async def set_rate_limit(self, rate: str | None, *, timeout: Duration | None = None) -> None:
         """Limits the rate at which attempts start across all workers, such as ``"100/1m"``."""
-        await self._call(self._set.set_rate_limit(rate))
+        await self._call(self._set.set_rate_limit(rate), timeout)
 
     @waits
-    async def set_dead_retention(self, time: Duration | None) -> None:
+    async def set_dead_retention(
+        self, time: Duration | None, *, timeout: Duration | None = None
+    ) -> None:
         """Deletes each dead letter after this time. With ``None`` they are kept."""
-        await self._call(self._set.set_dead_retention(span(time)))
+        await self._call(self._set.set_dead_retention(span(time)), timeout)
 
     @waits
-    async def set_outage_tolerance(self, time: Duration | None) -> None:
+    async def set_outage_tolerance(
+        self, time: Duration | None, *, timeout: Duration | None = None
+    ) -> None:
         """Lets handlers go on for this long after an outage has ended their worker's session.
 
         Their claims continue in the next session. In return, the items of a lost host wait for
@@ -354,10 +367,12 @@ class WorkSet(Handle[M]):
 
         Raises `Conflict` while a process of a release without this setting uses the work-set.
         """
-        await self._call(self._set.set_outage_tolerance(span(time)))
+        await self._call(self._set.set_outage_tolerance(span(time)), timeout)
 
     @waits
-    async def set_key_limit(self, key: ItemId, most: int | None) -> None:
+    async def set_key_limit(
+        self, key: ItemId, most: int | None, *, timeout: Duration | None = None
+    ) -> None:
         """Lets ``most`` items of ``key`` run at once, up to 250. Call `enable_keys` first.
 
         Zero pauses the key, and ``None`` gives it the default. Running items continue.
@@ -365,12 +380,14 @@ class WorkSet(Handle[M]):
         Raises `Conflict` while a process of a release without such limits uses the work-set.
         """
         most = most and whole("a limit", most, most=_KEY_LIMIT_MAX)
-        await self._call(self._set.set_key_limit(id_text(key), most))
+        await self._call(self._set.set_key_limit(id_text(key), most), timeout)
 
     @waits
-    async def set_default_key_limit(self, most: int) -> None:
+    async def set_default_key_limit(self, most: int, *, timeout: Duration | None = None) -> None:
         """Sets the limit of the keys that have none from `set_key_limit`. At first it is 1."""
-        await self._call(self._set.set_default_key_limit(whole("a limit", most, 1, _KEY_LIMIT_MAX)))
+        await self._call(
+            self._set.set_default_key_limit(whole("a limit", most, 1, _KEY_LIMIT_MAX)), timeout
+        )
 
     @waits
     async def key_limits(self) -> dict[str, int]:

@@ -2,7 +2,7 @@
 
 use std::ops::Deref;
 
-use ha_core::acquire::{BoxFuture, Guard};
+use ha_core::acquire::{Guard, async_trait};
 use ha_core::group::{Member, View};
 use ha_core::{Coordinator, Error, Grant, LossReason};
 
@@ -67,14 +67,15 @@ impl Deref for MockGrant {
     }
 }
 
+#[async_trait]
 impl Guard for MockGrant {
     fn grant(&self) -> &Grant {
         &self.grant
     }
 
-    fn release(self: Box<Self>) -> BoxFuture<'static, Result<(), Error>> {
+    async fn release(self: Box<Self>) -> Result<(), Error> {
         self.end(LossReason::Released);
-        Box::pin(async { Ok(()) })
+        Ok(())
     }
 }
 

@@ -2,9 +2,9 @@
 
 use std::sync::Mutex;
 
-use ha::acquire::{Acquire, BoxFuture, Guard, Permits, Read, Txn, Write};
+use ha::acquire::{Acquire, AcquireExt, Guard, Permits, Read, Txn, Write, async_trait};
 use ha::testing::{Cluster, MockGrant, member, view};
-use ha::{Coordinator, Error, LossReason};
+use ha::{Coordinator, Effect, Error, ErrorKind, LossReason};
 use tokio::time::{sleep, timeout};
 
 use crate::{SECOND, for_a_while};
@@ -64,24 +64,60 @@ async fn each_guard_fences_writes_until_it_is_lost() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn each_recipe_is_held_for_as_long_as_its_work() {
+    let cluster = Cluster::new();
+    let a = cluster.connect("a").await.unwrap();
+    let b = cluster.connect("b").await.unwrap();
+    for ([lock, _], [_, rival]) in pairs(&a).unwrap().iter().zip(&pairs(&b).unwrap()) {
+        let work = |_| async { rival.try_acquire().await.unwrap().is_none() };
+        assert!(lock.hold(work).await.unwrap(), "{lock:?}");
+        timeout(SECOND, rival.hold(|_| async {})).await.unwrap().unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn work_is_dropped_before_a_rival_gets_its_lost_lock() {
+    let cluster = Cluster::new();
+    let a = cluster.connect("a").await.unwrap();
+    let b = cluster.connect("b").await.unwrap();
+    let resource = tokio::sync::Mutex::new(());
+    for ([lock, _], [_, rival]) in pairs(&a).unwrap().iter().zip(&pairs(&b).unwrap()) {
+        let cut_off = lock.hold(|_| async {
+            let _in_use = resource.lock().await;
+            cluster.cut("a");
+            std::future::pending::<()>().await;
+        });
+        let takes_over = async {
+            sleep(SECOND).await;
+            rival.hold(|_| async { resource.try_lock().is_ok() }).await
+        };
+        let (lost, is_alone) = tokio::join!(cut_off, takes_over);
+        let error = lost.unwrap_err();
+        assert_eq!((error.kind(), error.effect()), (ErrorKind::SessionLost, Effect::Unknown), "{lock:?}");
+        assert!(is_alone.unwrap(), "{lock:?}");
+        cluster.heal("a");
+        sleep(30 * SECOND).await;
+    }
+}
+
 #[derive(Debug, Default)]
 struct Mock(Mutex<Vec<MockGrant>>);
 
+#[async_trait]
 impl Acquire for Mock {
-    fn acquire(&self) -> BoxFuture<'_, Result<Box<dyn Guard>, Error>> {
-        Box::pin(async { Ok(self.try_acquire().await?.unwrap()) })
+    async fn acquire(&self) -> Result<Box<dyn Guard>, Error> {
+        Ok(self.try_acquire().await?.unwrap())
     }
 
-    fn try_acquire(&self) -> BoxFuture<'_, Result<Option<Box<dyn Guard>>, Error>> {
-        Box::pin(async {
-            let granted = self.0.lock().unwrap().clone();
-            if granted.iter().any(Guard::is_valid) {
-                return Ok(None);
-            }
-            let grant = MockGrant::new("mock", granted.len() as u64).await?;
-            self.0.lock().unwrap().push(grant.clone());
-            Ok(Some(Box::new(grant) as _))
-        })
+    async fn try_acquire(&self) -> Result<Option<Box<dyn Guard>>, Error> {
+        let granted = self.0.lock().unwrap().clone();
+        if granted.iter().any(Guard::is_valid) {
+            return Ok(None);
+        }
+        let grant = MockGrant::new("mock", granted.len() as u64).await?;
+        self.0.lock().unwrap().push(grant.clone());
+        Ok(Some(Box::new(grant)))
     }
 }
 

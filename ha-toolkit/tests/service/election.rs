@@ -77,7 +77,7 @@ async fn a_handler_learns_how_the_last_term_ended() {
     let seen = Mutex::new(None);
     let note = async |seen: &Mutex<_>, grant: ha::Grant| {
         *seen.lock().unwrap() = grant.predecessor().cloned();
-        Ok(())
+        std::future::pending().await
     };
     for_a_while(60 * SECOND, b.election("api").unwrap().run_with(&seen, note)).await;
     assert_eq!(seen.into_inner().unwrap(), Some(Predecessor::Vanished { node: "a".into() }));

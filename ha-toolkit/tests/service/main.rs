@@ -3,8 +3,10 @@
 
 mod acquire;
 mod election;
+mod errors;
 mod ordinary;
 mod run;
+mod waiting;
 
 use std::future::pending;
 use std::io;
@@ -155,7 +157,7 @@ async fn a_leader_that_fails_hands_over_and_its_reason_is_stored() {
     };
     let later = async {
         sleep(SECOND / 2).await;
-        healthy.run_with((), async |(), _| Ok(())).await
+        healthy.run_with((), |(), _| pending()).await
     };
     let check = async {
         sleep(HOUR).await;

@@ -13,10 +13,10 @@ use metrics_exporter_prometheus::formatting::sanitize_label_value;
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 
-use crate::clock::{self, Backoff, Instant};
+use crate::clock::{self, Instant};
 
 /// How long after a failure a task counts as restarted. This is the longest restart backoff.
-const RECENT: Duration = Backoff::LONGEST;
+const RECENT: Duration = ha::supervisor::Rule::LASTING.longest_pause;
 /// The minimum time between reports to the store. A busy worker changes state with each item.
 const REPORT_EVERY: Duration = Duration::from_millis(250);
 /// After this many consecutive failed items, the worker itself counts as failing.

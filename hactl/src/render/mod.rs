@@ -15,12 +15,13 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use ha::Grant;
 use ha::lock::SemaphoreGuard;
+use ha::supervisor::{Rule, Streak};
 use rustix::process::Signal;
 use tokio::sync::watch;
 
 pub(crate) use options::Options;
 
-use crate::clock::{self, Backoff, Instant};
+use crate::clock::{self, Instant};
 use crate::daemon::{Control, Daemon, Exit, Startup, beside, first, until};
 use crate::disk::Disk;
 use crate::failure::{Cause, Failure, Result};
@@ -232,7 +233,8 @@ impl<'a> Renderer<'a> {
 
     /// Renders until stopped. Sets `is_written` once all files match their templates.
     async fn keep(mut self, is_written: &watch::Sender<bool>) {
-        let (mut backoff, mut told) = (Backoff::default(), BTreeSet::new());
+        let mut backoff: Streak = Streak::new(Rule::LASTING);
+        let mut told = BTreeSet::new();
         while self.control.stop_signal().is_none() {
             if self.control.unless_stopped(self.orders.until_value()).await.is_none() {
                 break;
@@ -253,12 +255,12 @@ impl<'a> Renderer<'a> {
             self.entry.iter().for_each(|it| it.update(|task| task.troubles.file = failures.first().cloned()));
             let retry = if failures.is_empty() {
                 is_written.send_replace(true);
-                backoff.reset();
+                backoff.on_success();
                 Duration::MAX
             } else if plan.failures.iter().any(|failure| failure.cause == Cause::Unreachable) {
                 Duration::from_secs(1)
             } else {
-                backoff.next()
+                backoff.pause(clock::now())
             };
             told = failures;
             let (control, edits) = (self.control, edits::warn(plan.templates, self.service.options));

@@ -8,12 +8,13 @@ use ha::Grant;
 use ha::group::{Membership, Profile};
 use ha::inspect::TaskState;
 use ha::spi::Txn;
+use ha::supervisor::{Rule, Streak};
 
 use super::record::{Turn, Version, shortened};
 use super::situation::{self, Situation};
 use super::state::{Release, State};
 use super::{Means, Rollout, Target};
-use crate::clock::{self, Backoff, Instant};
+use crate::clock::{self, Instant};
 use crate::daemon::first;
 use crate::disk::Disk;
 use crate::failure::{Cause, Result};
@@ -38,7 +39,7 @@ pub(crate) struct Follower<'a> {
     unrecorded: Option<Turn>,
     /// Set while the node cannot get a version that is known to be good.
     trouble: Option<Trouble>,
-    backoff: Backoff,
+    backoff: Streak,
 }
 
 #[derive(Debug)]
@@ -67,7 +68,8 @@ enum Fallback {
 impl<'a> Follower<'a> {
     /// Follows the rollout until the control of `target` is stopped. `path` is the `--state` file.
     pub(crate) async fn run(target: &'a Target<'a>, entry: &'a Entry, path: &'a Path) {
-        let (control, mut backoff) = (target.control, Backoff::default());
+        let control = target.control;
+        let mut backoff: Streak = Streak::new(Rule::LASTING);
         while control.stop_signal().is_none() {
             let follow = async {
                 let Some(follower) = Self::join(target, entry, path).await? else { return Ok(()) };
@@ -76,7 +78,7 @@ impl<'a> Follower<'a> {
             if let Err(failure) = Box::pin(follow).await {
                 tracing::warn!("cannot follow roll-out {:?}: {failure}", target.name);
                 entry.update(|task| task.troubles.rollout = Some((TaskState::Failing, failure.to_string())));
-                control.unless_stopped(tokio::time::sleep(backoff.next())).await;
+                control.unless_stopped(tokio::time::sleep(backoff.pause(clock::now()))).await;
             }
         }
     }
@@ -93,7 +95,7 @@ impl<'a> Follower<'a> {
         let Some(membership) = target.control.unless_stopped(join).await.transpose()? else {
             return Ok(None);
         };
-        let backoff = Backoff::default();
+        let backoff = Streak::new(Rule::LASTING);
         Ok(Some(Self {
             target,
             entry,
@@ -262,8 +264,10 @@ impl<'a> Follower<'a> {
         if let Err(failure) = self.change(release, None).await {
             let reason = format!("it cannot get version {number}: {failure}");
             tracing::warn!("roll-out {:?}: {reason}", self.target.name);
-            self.trouble =
-                Some(Trouble { reason: shortened(&reason), retry: clock::now() + self.backoff.next() });
+            self.trouble = Some(Trouble {
+                reason: shortened(&reason),
+                retry: clock::now() + self.backoff.pause(clock::now()),
+            });
         }
     }
 
@@ -293,7 +297,7 @@ impl<'a> Follower<'a> {
             Ok(()) => {
                 tracing::info!("this node has version {number} of {:?}", self.target.name);
                 self.trouble = None;
-                self.backoff.reset();
+                self.backoff.on_success();
             }
             Err(failure) => self.entry.update(|task| {
                 (task.failures, task.failure) = (task.failures + 1, Some(failure.to_string()));

@@ -6,6 +6,7 @@ use ha::election::{Election, Leadership, Observation, Predecessor};
 use ha::job::Run;
 use ha::lock::{LockAllGuard, MutexGuard, ReadGuard, SemaphoreGuard, WriteGuard};
 use ha::slots::Slot;
+use ha::supervisor::Supervisor;
 use ha::{Coordinator, Error, Grant, LossReason};
 
 use super::options::Options;
@@ -48,12 +49,12 @@ pub(super) enum Answer {
 }
 
 impl Held {
-    /// A candidate campaigns with `priority`. Dropping the future leaves no queue entry behind.
+    /// Dropping the future leaves no queue entry behind.
     pub(super) async fn acquire(
         node: &Coordinator,
         second: Option<&Coordinator>,
         options: &Options,
-        priority: i32,
+        supervisor: &Supervisor,
     ) -> Result<Answer> {
         let job =
             options.schedule()?.zip(options.job_name()).map(|(schedule, name)| node.job(name, schedule));
@@ -63,7 +64,7 @@ impl Held {
             options.next_run().into_iter().for_each(|next| tracing::info!("{next}"));
             run = Some(job.next().await?);
         }
-        let thing = match Thing::acquire(node, second, options, priority).await? {
+        let thing = match Thing::acquire(node, second, options, supervisor).await? {
             Asked::Nothing => None,
             Asked::Busy => return Ok(Answer::Busy),
             Asked::Granted(thing) => Some(thing),
@@ -159,12 +160,12 @@ impl Thing {
         node: &Coordinator,
         second: Option<&Coordinator>,
         options: &Options,
-        priority: i32,
+        supervisor: &Supervisor,
     ) -> std::result::Result<Asked, Error> {
         let (note, at_once) = (note(options), options.tries());
         let thing = if let Some(name) = &options.lead {
-            let election = election(node, second, name, options)?.priority(priority).note(&note)?;
-            campaign(node, election, at_once).await?.map(Self::Leadership)
+            let election = election(node, second, name, options)?.priority(options.priority).note(&note)?;
+            campaign(node, election, supervisor, at_once).await?.map(Self::Leadership)
         } else if let [name] = &options.lock[..] {
             let lock = node.mutex(name)?.note(&note)?;
             if at_once { lock.try_acquire().await? } else { Some(lock.acquire().await?) }.map(Self::Mutex)
@@ -253,6 +254,7 @@ fn election(
 async fn campaign(
     node: &Coordinator,
     election: Election,
+    supervisor: &Supervisor,
     at_once: bool,
 ) -> std::result::Result<Option<Leadership>, Error> {
     let another_leads = async {
@@ -265,7 +267,7 @@ async fn campaign(
     };
     tokio::select! {
         biased;
-        leadership = election.campaign() => leadership.map(Some),
+        leadership = election.campaign_under(supervisor) => leadership.map(Some),
         () = another_leads, if at_once => Ok(None),
     }
 }

@@ -1,7 +1,6 @@
 //! `hactl run`: waits for a grant, serves a term, releases, and waits again.
 
 mod dependencies;
-mod failures;
 mod health;
 mod held;
 mod hooks;
@@ -18,13 +17,14 @@ use futures_util::future::{join_all, try_join_all};
 use ha::Coordinator;
 use ha::group::{Membership, Profile};
 use ha::spi::Scope;
+use ha::supervisor::Supervisor;
 use tokio::sync::watch;
 
 pub(crate) use options::{Options, Stopping, signal};
 pub(crate) use supervision::{PARENT_SESSION, Supervision, Timing};
 
-use crate::clock::{self, Backoff};
-use crate::daemon::{Control, Daemon, Exit, Startup, beside, first, until};
+use crate::clock;
+use crate::daemon::{Control, Daemon, Exit, Startup, beside, until};
 use crate::failure::{Cause, Failure, HELD_BACK, Result};
 use crate::guard::Ended;
 use crate::listen::{Entry, Kind};
@@ -32,7 +32,6 @@ use crate::settings::Settings;
 use crate::systemd;
 use crate::vip::Address;
 use dependencies::Dependencies;
-use failures::Failures;
 use held::{Answer, Held};
 use term::{End, Outcome};
 
@@ -53,7 +52,8 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
         listen: options.listen.listen,
     };
     Daemon::run(settings, startup, async |daemon, control| {
-        unit(daemon, &options, &Record { is_only_task: true, ..Record::new(daemon, &options) }, control).await
+        unit(daemon, &options, &Record { is_only_task: true, ..Record::new(daemon, &options).await }, control)
+            .await
     })
     .await
 }
@@ -61,18 +61,26 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
 /// The state of a task that persists across restarts by `serve`.
 #[derive(Debug)]
 pub(crate) struct Record {
-    failures: Failures,
+    supervisor: Supervisor,
     entry: Entry,
     /// The session ends with this task.
     is_only_task: bool,
 }
 
 impl Record {
-    pub(crate) fn new(daemon: &Daemon, options: &Options) -> Self {
+    pub(crate) async fn new(daemon: &Daemon, options: &Options) -> Self {
         let is_changing = options.set_of_partitions().is_some() || options.is_recurring();
         let kind = if is_changing { Kind::Changing } else { Kind::Service };
         let entry = daemon.board.enter(options.name().unwrap_or_default(), kind, options.lead.as_deref());
-        Self { failures: Failures::default(), entry, is_only_task: false }
+        let name = options.name().unwrap_or_default();
+        let supervisor = if options.lead.is_some() {
+            let log = daemon.node.failures(ha::inspect::Kind::Election, name);
+            Supervisor::resume(log, options.rule(), options.hold_back).await
+        } else {
+            Supervisor::of_process(daemon.node.runtime(), options.rule(), options.hold_back)
+        };
+        entry.update(|task| task.held_back_until = supervisor.held_back_until());
+        Self { supervisor, entry, is_only_task: false }
     }
 
     pub(crate) fn entry(&self) -> &Entry {
@@ -186,7 +194,6 @@ struct Unit<'a> {
 impl Unit<'_> {
     async fn terms(&self) -> Result<Exit> {
         self.explain();
-        let mut backoff = Backoff::default();
         loop {
             let held = match self.control.unless_stopped(self.acquire()).await.transpose()? {
                 Some(Answer::Granted(held)) => held,
@@ -194,20 +201,16 @@ impl Unit<'_> {
                 Some(Answer::Busy) => return self.busy(),
                 None => return Ok(self.stopped(None)),
             };
-            let began = clock::now();
             let outcome =
-                term::serve(self, &held.supervision(self.timing), None, &self.record.failures).await;
+                term::serve(self, &held.supervision(self.timing), None, &self.record.supervisor).await;
             self.release(*held, &outcome).await;
             let Outcome { end, ended, .. } = outcome;
             if let Some(exit) = self.exit(&end, ended)? {
                 return Ok(exit);
             }
-            if clock::now() > began + Backoff::LONGEST {
-                backoff.reset();
-            }
             if let End::Unfit(reason) = end {
-                let pause = backoff.next();
-                tracing::warn!("{reason}; this node lets other nodes go first for {pause:?}");
+                let pause = self.record.supervisor.next_pause();
+                tracing::warn!("{reason}; this node lets other nodes go first for {pause:.1?}");
                 self.control.unless_stopped(tokio::time::sleep(pause)).await;
             }
         }
@@ -283,8 +286,9 @@ impl Unit<'_> {
     /// Tries to acquire the grant for as long as the check succeeds.
     async fn acquire(&self) -> Result<Answer> {
         let (options, node) = (self.options, &self.daemon.node);
+        let supervisor = &self.record.supervisor;
         if !options.holds_something() {
-            return Held::acquire(node, self.second, options, options.priority).await;
+            return Held::acquire(node, self.second, options, supervisor).await;
         }
         if options.tries() {
             join_all([node].into_iter().chain(self.second).map(|node| self.wait_out_hold(node))).await;
@@ -292,14 +296,10 @@ impl Unit<'_> {
         let stand = async || loop {
             until(&self.is_healthy, |healthy| *healthy).await;
             systemd::status(format_args!("waiting for {:?}", self.name()));
-            // A held-back candidate still leads if there is no other candidate.
-            let held_back = self.record.failures.held_back_until().filter(|_| options.lead.is_some());
-            let priority = if held_back.is_some() { i32::MIN } else { options.priority };
             tokio::select! {
                 biased;
                 () = until(&self.is_healthy, |healthy| !healthy) => {}
-                answer = Held::acquire(node, self.second, options, priority) => return answer,
-                () = first(held_back.map(clock::sleep_until)) => {}
+                answer = Held::acquire(node, self.second, options, supervisor) => return answer,
             }
         };
         // On Kubernetes the holder may be long dead. If every run gave up within the ttl, none

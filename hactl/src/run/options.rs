@@ -9,6 +9,7 @@ use std::time::Duration;
 use clap::ArgGroup;
 use ha::inspect::Timestamp;
 use ha::job::Schedule;
+use ha::supervisor::Rule;
 use rustix::process::Signal;
 
 use super::hooks::Hook;
@@ -330,6 +331,12 @@ impl Options {
 
     pub(crate) fn set_of_partitions(&self) -> Option<&String> {
         self.partitions.as_ref().map(|(name, _)| name).or(self.named_partitions.as_ref())
+    }
+
+    /// When the command has failed so often that other nodes go first.
+    pub(super) fn rule(&self) -> Rule {
+        let failures = if self.give_way_after == 0 { u32::MAX } else { self.give_way_after };
+        Rule { failures, ..Rule::LASTING }
     }
 
     pub(super) fn job_name(&self) -> Option<&str> {

@@ -16,15 +16,16 @@ use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use ha::Token;
 use ha::group::{Group, Member, Membership, Profile, View};
+use ha::inspect::Kind;
 use ha::partition::{DrainPolicy, OwnedPartition, Ownership, Partitions};
+use ha::supervisor::{FailureLog, Supervisor};
 use tokio::sync::Notify;
 
-use super::failures::Failures;
 use super::options::MOST_PARTITIONS;
 use super::supervision::Supervision;
 use super::term::{self, End};
 use super::{Unit, placement};
-use crate::clock::{self, Backoff, Instant};
+use crate::clock::{self, Instant};
 use crate::daemon::{Exit, beside, first, until};
 use crate::failure::{Cause, Failure, Result};
 use crate::systemd;
@@ -41,17 +42,12 @@ struct Owner<'a> {
     /// `None` for named partitions.
     count: Option<u32>,
     /// This node's history of each partition, kept even while another node owns it.
-    histories: RefCell<BTreeMap<String, Rc<History>>>,
+    histories: RefCell<BTreeMap<String, Rc<Supervisor>>>,
+    log: FailureLog,
     /// Notified when a command may have reached its failure limit, or a history was dropped.
     histories_changed: Notify,
     /// Notified while this node refuses some partition.
     has_refusals: Notify,
-}
-
-#[derive(Default)]
-struct History {
-    failures: Failures,
-    backoff: RefCell<Backoff>,
 }
 
 pub(super) async fn run(unit: &Unit<'_>, name: &str) -> Result<Exit> {
@@ -69,11 +65,15 @@ pub(super) async fn run(unit: &Unit<'_>, name: &str) -> Result<Exit> {
         .keep_for(options.keep_for.unwrap_or_default())
         .min_members(options.min_members.unwrap_or(1))
         .rebalance_after(options.rebalance_after.unwrap_or_default());
+    // The library keeps the streak of a whole member under the name of the set.
+    let log = unit.daemon.node.failures(Kind::Partitions, &format!("{name}\ncommands"));
+    let earlier = Supervisor::resume_all(&log, options.rule(), options.hold_back).await;
     let owner = Owner {
         unit,
         group: partitions.group(),
         count,
-        histories: RefCell::default(),
+        histories: RefCell::new(earlier.into_iter().map(|(name, it)| (name, Rc::new(it))).collect()),
+        log,
         histories_changed: Notify::new(),
         has_refusals: Notify::new(),
     };
@@ -163,18 +163,13 @@ impl Owner<'_> {
             supervision.set_env("HA_PARTITION", owned.id());
             supervision.set_env("HA_PARTITIONS", count);
         }
-        let began = clock::now();
-        let end =
-            Box::pin(term::serve(self.unit, &supervision, Some(&partition), &history.failures)).await.end;
+        let end = Box::pin(term::serve(self.unit, &supervision, Some(&partition), &history)).await.end;
         self.histories_changed.notify_one();
-        if clock::now() > began + Backoff::LONGEST {
-            history.backoff.borrow_mut().reset();
-        }
         let pause = match end {
             End::Failed(failure) => return Err(failure),
             End::Unfit(reason) => {
-                let pause = history.backoff.borrow_mut().next();
-                tracing::warn!("partition {partition} is paused for {pause:?}, unless it moves: {reason}");
+                let pause = history.next_pause();
+                tracing::warn!("partition {partition} is paused for {pause:.1?}, unless it moves: {reason}");
                 pause
             }
             _ => Duration::ZERO,
@@ -195,7 +190,7 @@ impl Owner<'_> {
 
     /// Shows the task as held back for as long as it refuses some partition.
     fn report_refusals(&self) {
-        let until = self.histories.borrow().values().filter_map(|it| it.failures.held_back_until()).max();
+        let until = self.histories.borrow().values().filter_map(|it| it.held_back_until()).max();
         self.unit.record.entry.update(|task| task.held_back_until = until);
         if until.is_some() {
             self.has_refusals.notify_one();
@@ -211,7 +206,7 @@ impl Owner<'_> {
                 && let Some(layout) = layouts.next().await
             {
                 let histories = self.histories.borrow();
-                let refused = histories.iter().filter(|(_, it)| it.failures.held_back_until().is_some());
+                let refused = histories.iter().filter(|(_, it)| it.held_back_until().is_some());
                 let is_removed = |name: &&String| layout.is_current() && layout.names().all(|it| it != *name);
                 let removed = Vec::from_iter(refused.map(|(name, _)| name).filter(is_removed).cloned());
                 drop(histories);
@@ -222,18 +217,23 @@ impl Owner<'_> {
 
     /// Drops the failures of a name that was removed.
     fn forget(&self, name: &str) {
-        self.histories.borrow_mut().remove(name);
+        if let Some(history) = self.histories.borrow_mut().remove(name) {
+            history.forget();
+        }
         let is_of_name = |reason: &str| reason.starts_with(&term::prefix_of(name));
         self.unit.record.entry.update(|task| _ = task.troubles.command.take_if(|(_, it)| is_of_name(it)));
         self.histories_changed.notify_one();
     }
 
     /// Names come and go, so a node with many histories forgets those that it does not need now.
-    fn history_of(&self, partition: &str) -> Rc<History> {
+    fn history_of(&self, partition: &str) -> Rc<Supervisor> {
         let mut histories = self.histories.borrow_mut();
-        let history = Rc::clone(histories.entry(partition.to_owned()).or_default());
+        let options = self.unit.options;
+        let begin =
+            || Rc::new(Supervisor::new(self.log.clone(), partition, options.rule(), options.hold_back));
+        let history = Rc::clone(histories.entry(partition.to_owned()).or_insert_with(begin));
         if histories.len() > 2 * MOST_PARTITIONS as usize {
-            histories.retain(|_, it| Rc::strong_count(it) > 1 || it.failures.held_back_until().is_some());
+            histories.retain(|_, it| Rc::strong_count(it) > 1 || it.held_back_until().is_some());
         }
         history
     }
@@ -309,12 +309,12 @@ impl Owner<'_> {
         };
         let profile = unit.options.at_most.into_iter().fold(profile, Profile::at_most).ready(is_ready);
         let histories = self.histories.borrow();
-        let held_back = histories.iter().filter(|(_, it)| it.failures.held_back_until().is_some());
+        let held_back = histories.iter().filter(|(_, it)| it.held_back_until().is_some());
         placement::refusing(profile, &Vec::from_iter(held_back.map(|(partition, _)| partition.as_str())))
     }
 
     fn next_end_of_holding_back(&self) -> Option<Instant> {
-        self.histories.borrow().values().filter_map(|history| history.failures.held_back_until()).min()
+        self.histories.borrow().values().filter_map(|history| history.held_back_until()).min()
     }
 }
 

@@ -11,15 +11,15 @@ use std::time::Duration;
 use futures_util::future::{OptionFuture, join_all};
 use ha::LossReason;
 use ha::partition::Partition;
+use ha::supervisor::{Rule, Streak, Supervisor};
 use tokio::sync::watch;
 
 use super::dependencies::Found;
-use super::failures::Failures;
 use super::hooks::{Event, Hooks};
 use super::supervision::Supervision;
 use super::{Unit, health};
 use crate::capture;
-use crate::clock::{self, Backoff, Instant};
+use crate::clock::{self, Instant};
 use crate::command_line::CommandLine;
 use crate::daemon::{beside, first, until};
 use crate::failure::{Failure, Result};
@@ -74,7 +74,7 @@ struct Term<'a> {
     unit: &'a Unit<'a>,
     supervision: &'a Supervision,
     partition: Option<&'a Partition>,
-    failures: &'a Failures,
+    supervisor: &'a Supervisor,
     hooks: Hooks<'a>,
     /// The first cause wins.
     end: watch::Sender<Option<End>>,
@@ -90,7 +90,7 @@ pub(super) async fn serve(
     unit: &Unit<'_>,
     supervision: &Supervision,
     partition: Option<&Partition>,
-    failures: &Failures,
+    supervisor: &Supervisor,
 ) -> Outcome {
     unit.control.unless_stopped(supervision.renewed_or_lost()).await;
     let number = partition.map(Partition::id);
@@ -98,7 +98,7 @@ pub(super) async fn serve(
         unit,
         supervision,
         partition,
-        failures,
+        supervisor,
         hooks: Hooks::new(unit, supervision, partition),
         end: watch::Sender::new(None),
         passed_by: Cell::new(None),
@@ -159,11 +159,11 @@ impl Term<'_> {
         let options = self.unit.options;
         // A plain group member blocks no other node, and job runs are independent of each other.
         let can_give_way = options.is_lasting() || (options.restart && options.holds_something());
-        let gives_way = can_give_way && self.failures.add(options.give_way_after, options.hold_back);
+        let gives_way = can_give_way && self.supervisor.on_failure(&reason);
         self.unit.record.entry.update(|task| {
             task.failures += 1;
             task.failure = Some(reason);
-            task.held_back_until = task.held_back_until.max(self.failures.held_back_until());
+            task.held_back_until = task.held_back_until.max(self.supervisor.held_back_until());
         });
         if gives_way {
             let (what, span) = (self.what(), options.hold_back);
@@ -221,7 +221,8 @@ impl Term<'_> {
             self.ended().await;
             return None;
         };
-        let (mut backoff, mut last) = (Backoff::default(), None);
+        let mut moves: Streak = Streak::new(Rule::LASTING);
+        let mut last = None;
         while let Some(found) = self.unless_ended(self.await_dependencies()).await {
             let (began, has_moved) = (clock::now(), Cell::new(false));
             match Box::pin(self.run(&line, self.await_move(&found, &has_moved))).await {
@@ -232,10 +233,10 @@ impl Term<'_> {
             if has_moved.get() && last.is_some_and(|ended| ended.reason != Reason::Deadline) {
                 self.passed_by.set(None);
                 // A group that keeps changing, as in a cycle of tasks, must not cause a storm.
-                if clock::now() > began + Backoff::LONGEST {
-                    backoff.reset();
+                if clock::now() > began + Rule::LASTING.longest_pause {
+                    moves.on_success();
                 } else {
-                    self.unless_ended(tokio::time::sleep(backoff.next())).await;
+                    self.unless_ended(tokio::time::sleep(moves.pause(clock::now()))).await;
                 }
                 continue;
             }
@@ -251,11 +252,8 @@ impl Term<'_> {
                     self.end(End::Unfit(format!("the command keeps failing ({ended})")));
                 }
                 Reason::Itself | Reason::Abandoned if self.unit.options.restarts() => {
-                    if clock::now() > began + Backoff::LONGEST {
-                        backoff.reset();
-                    }
-                    let pause = backoff.next();
-                    tracing::warn!("{} has ended ({ended}), and starts again in {pause:?}", self.what());
+                    let pause = self.supervisor.next_pause();
+                    tracing::warn!("{} has ended ({ended}), and starts again in {pause:.1?}", self.what());
                     self.unless_ended(tokio::time::sleep(pause)).await;
                 }
                 _ => self.end(End::Finished),
@@ -363,7 +361,7 @@ impl Term<'_> {
 
     fn set_serving(&self, is_serving: bool) {
         if let Some(since) = self.serves_since.replace(is_serving.then(clock::now)) {
-            self.failures.served(clock::now().saturating_since(since));
+            self.supervisor.on_run(clock::now().saturating_since(since));
         }
         let number = self.partition.map(Partition::id);
         self.unit.record.entry.update(|task| _ = task.terms.insert(number, is_serving));

@@ -9,6 +9,7 @@ use crate::site::{Site, is_running};
 crate::scenarios! {
     a_command_that_keeps_failing_gives_way_and_does_not_take_the_lead_back on BOTH,
     serve_remembers_the_failures_of_a_task_that_it_starts_again on FILE,
+    a_node_stays_held_back_when_hactl_restarts on FILE,
     a_node_that_is_held_back_leads_alone_and_has_its_priority_again_later on FILE,
     a_failing_command_leaves_its_slot_to_a_waiter on FILE,
     the_stop_signal_can_go_to_the_command_alone on FILE,
@@ -51,6 +52,20 @@ fn serve_remembers_the_failures_of_a_task_that_it_starts_again(site: &Site) {
     let _a = site.start("a", "hactl serve -c a.toml");
     wait_until_a_is_last(site);
     assert_eq!(site.lines("crashes").len(), 2);
+}
+
+fn a_node_stays_held_back_when_hactl_restarts(site: &Site) {
+    break_a(site);
+    let _b = site.candidate("b", "");
+    site.wait_for_start(0);
+    let line = "hactl run --lead e --priority 9 --restart --give-way-after 1 -- sh fragile";
+    let mut a = site.start("a", line);
+    wait_until_a_is_last(site);
+    a.signal(Signal::TERM);
+    a.code(site);
+    let _a = site.start("a", line);
+    wait_until_a_is_last(site);
+    assert_eq!(site.lines("crashes").len(), 1);
 }
 
 fn a_node_that_is_held_back_leads_alone_and_has_its_priority_again_later(site: &Site) {

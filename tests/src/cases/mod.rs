@@ -75,6 +75,7 @@ const RECIPES: &[&[Case]] = &[
     lock::lock_all::CASES,
     lock::load::CASES,
     election::terms::CASES,
+    election::sick::CASES,
     election::leadership::CASES,
     election::heartbeats::CASES,
     election::outages::CASES,

@@ -16,7 +16,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("contract", "spi fence view stored"),
     ("backend", "backend memory cas"),
     ("session", "metrics session"),
-    ("engine", "engine report"),
+    ("engine", "supervisor engine report"),
     ("recipes", "store lock election group registry partition slots rate work_set job acquire"),
     ("operators", "inspect steer moving"),
     ("coordinator", "coordinator probe manual"),

@@ -220,7 +220,7 @@ impl Service {
     /// # Errors
     /// When `name` is not a valid name.
     pub fn election(&self, name: &str) -> Result<Election> {
-        Ok(self.node.election(name)?.heartbeat(&self.has_database))
+        Ok(self.node.election(name)?.campaign_while(&self.has_database))
     }
 
     /// Returns the token for rows that this daemon writes without a grant: its membership's token.

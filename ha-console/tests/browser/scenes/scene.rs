@@ -309,7 +309,7 @@ impl Task {
             Self::Job { seconds, failure } => {
                 let job = node.job(&name, Schedule::every(Duration::from_secs(seconds))?)?;
                 job.run_with((), |(), _| {
-                    std::future::ready(failure.as_ref().map_or(Ok(()), |it| Err(it.into())))
+                    std::future::ready(failure.as_ref().map_or(Ok(()), |it| Err(it.as_str().into())))
                 })
                 .await
             }

@@ -1,5 +1,6 @@
 //! The question to the planner, and its answer: where the partitions should be.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Policy;
@@ -9,7 +10,7 @@ use super::waits::Waits;
 use crate::defects::{Bug, planted};
 use crate::group::MemberRecord;
 use crate::names::Name;
-use crate::partition::health::Fitness;
+use crate::partition::health::{Fitness, Health};
 use crate::partition::numbering::Wanted;
 use crate::partition::planner::{Plan, Problem, Seat};
 use crate::partition::record::{Ack, Stage};
@@ -169,11 +170,12 @@ impl Candidate {
         value_max: usize,
         now: Instant,
     ) -> Vec<Self> {
+        let bad = LazyCell::new(|| bad_partitions(watches));
         let of_member = |entry: &Entry| {
             let ack = Ack::decode(watches.ack(entry.key().name())?)?;
             let mut candidate = Self::of_member(entry, &ack, table, watches)?;
-            if ack.health.fitness == Fitness::OnTrial && fails_on_fit_member(ack.health.probe, watches) {
-                candidate.seat = candidate.seat.avoiding(&[ack.health.probe]);
+            if ack.health.fitness.is_blamed() {
+                candidate.seat = beside_bad_partitions(candidate.seat, &ack.health, &bad);
             }
             let Some(holder) = table.index_of(entry.key().name()).map(|at| &table.holders[at]) else {
                 return Some(candidate);
@@ -244,11 +246,23 @@ impl Candidate {
     }
 }
 
-/// Whether `partition` keeps failing where other work runs well. A trial with it would show nothing.
-fn fails_on_fit_member(partition: u32, watches: &Watches) -> bool {
-    let mut acks =
-        watches.members.entries().filter_map(|entry| Ack::decode(watches.ack(entry.key().name())?));
-    acks.any(|ack| ack.health.fitness == Fitness::Fit && ack.health.failing.contains(&partition))
+/// The partitions that keep failing where other work runs well. So the fault is their own.
+fn bad_partitions(watches: &Watches) -> BTreeSet<u32> {
+    let acks = watches.members.entries().filter_map(|entry| Ack::decode(watches.ack(entry.key().name())?));
+    acks.filter(|ack| ack.health.fitness == Fitness::Fit).flat_map(|ack| ack.health.suspects()).collect()
+}
+
+/// Corrects the seat of a member that blames itself. If only `bad` partitions have failed on it, it is fit. It
+/// gets those back, because any other share would stop healthy work. A trial with one would show nothing.
+fn beside_bad_partitions(seat: Seat, health: &Health, bad: &BTreeSet<u32>) -> Seat {
+    let suspects = health.suspects();
+    if !suspects.is_empty() && suspects.is_subset(bad) {
+        seat.fitness(Fitness::Fit, 0).taking_back(suspects)
+    } else if health.fitness == Fitness::OnTrial && bad.contains(&health.probe) {
+        seat.avoiding(&[health.probe])
+    } else {
+        seat
+    }
 }
 
 /// The partitions that `holder` has not stopped within its drain time.

@@ -58,6 +58,7 @@ impl Service {
                 (run.must_stop, run.is_lost) = (true, true);
             }
             owner::Delivery::Ceased(_) => self.has_ceased = true,
+            owner::Delivery::Remember(_) => {}
             owner::Delivery::Corrupt(error) => panic!("{error}"),
             owner::Delivery::Standby(_)
             | owner::Delivery::Removed { .. }

@@ -33,6 +33,8 @@ pub struct Seat {
     pub(super) avoids: Vec<u32>,
     /// Whether it counts as unable to run those.
     pub(super) refuses_avoided: bool,
+    /// The partitions that it has given up for no fault of its own.
+    pub(super) takes_back: BTreeSet<u32>,
 }
 
 impl Seat {
@@ -66,6 +68,7 @@ impl Seat {
             probe: None,
             avoids: Vec::new(),
             refuses_avoided: false,
+            takes_back: BTreeSet::new(),
         }
     }
 
@@ -86,6 +89,10 @@ impl Seat {
         self.avoids.extend(partitions);
         self.avoids.sort_unstable();
         self
+    }
+
+    pub(crate) fn taking_back(self, takes_back: BTreeSet<u32>) -> Self {
+        Self { takes_back, ..self }
     }
 
     /// Lowers its limit by so many `partitions`.
@@ -166,13 +173,15 @@ impl Seat {
 
     /// Replaces the numbers of partitions by their positions in `names`.
     fn renumber(&mut self, names: &[(Name, u32)]) {
-        if self.avoids.is_empty() && self.probe.is_none() {
+        if self.avoids.is_empty() && self.probe.is_none() && self.takes_back.is_empty() {
             return;
         }
         let positions = || (0..).zip(names).map(|(at, (_, number))| (at, *number));
         self.probe = positions().find(|(_, number)| Some(*number) == self.probe).map(|(at, _)| at);
         let avoided = positions().filter(|(_, number)| self.avoids.binary_search(number).is_ok());
         self.avoids = avoided.map(|(at, _)| at).collect();
+        let taken = positions().filter(|(_, number)| self.takes_back.contains(number));
+        self.takes_back = taken.map(|(at, _)| at).collect();
     }
 
     /// Finds the names that it can run in `names`. Those are sorted, so a prefix is one range.

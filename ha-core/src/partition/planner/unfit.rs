@@ -4,19 +4,19 @@
 //! without an owner, or a member is on trial, it also plans as usual. Only that second plan can give a
 //! partition to such a member. So each placement is one that the planner has chosen, and obeys its rules.
 
+use std::borrow::Cow;
+
 use super::{Plan, Problem, Seat};
 use crate::defects::{Bug, planted};
 use crate::partition::health::Fitness;
 
 pub(super) fn plan_around_unfit(problem: &Problem, plan: impl Fn(&Problem) -> Plan) -> Plan {
+    let problem = &*with_returns(problem);
     // If the work fails on all members, the fault is not theirs.
     let is_refuge = |seat: &Seat| seat.fitness == Fitness::Fit && seat.weight > 0 && !seat.is_away;
     let has_refuge = problem.seats.iter().any(is_refuge) || planted(Bug::AllMembersHeldBack);
-    let is_spared = |seat: &Seat| {
-        has_refuge
-            && matches!(seat.fitness, Fitness::HeldBack | Fitness::OnTrial)
-            && !planted(Bug::SickMemberKeepsShare)
-    };
+    let is_spared =
+        |seat: &Seat| has_refuge && seat.fitness.is_blamed() && !planted(Bug::SickMemberKeepsShare);
     if !problem.seats.iter().any(|seat| is_spared(seat) || !seat.avoids.is_empty()) {
         return plan(problem);
     }
@@ -53,6 +53,20 @@ pub(super) fn plan_around_unfit(problem: &Problem, plan: impl Fn(&Problem) -> Pl
     }
     wanted.unplaced.retain(|unplaced| wanted.owners[unplaced.partition as usize].is_none());
     wanted
+}
+
+/// Shows each seat as the owner of the partitions that it takes back, so that a sticky planner moves no others.
+fn with_returns(problem: &Problem) -> Cow<'_, Problem> {
+    let mut biased = Cow::Borrowed(problem);
+    for (at, seat) in (0..).zip(&problem.seats) {
+        for &partition in seat.takes_back.iter().filter(|it| seat.weight > 0 && seat.knows(**it)) {
+            let is_back = |owner: u32| problem.seats[owner as usize].takes_back.contains(&partition);
+            if biased.owners.get(partition as usize).is_some_and(|owner| !owner.is_some_and(is_back)) {
+                biased.to_mut().owners[partition as usize] = Some(at);
+            }
+        }
+    }
+    biased
 }
 
 /// Shows each seat on trial as the owner of its probe, so that a sticky planner offers it that partition.
@@ -104,6 +118,14 @@ mod tests {
     fn a_member_that_is_held_back_keeps_what_no_other_has_room_for() {
         let seats = [seat("a", Fitness::HeldBack), Seat::new("b").at_most(3)];
         assert_eq!(owners(seats, [0, 0, 1, 1]).iter().filter(|owner| **owner == 0).count(), 1);
+    }
+
+    #[test]
+    fn a_member_takes_its_bad_partitions_back_instead_of_healthy_ones() {
+        for bad in [[0, 1], [1, 3], [2, 3]] {
+            let owners = owners([Seat::new("a").taking_back(bad.into()), Seat::new("b")], [1; 4]);
+            assert_eq!(owners, [0, 1, 2, 3].map(|partition| u32::from(!bad.contains(&partition))));
+        }
     }
 
     #[test]

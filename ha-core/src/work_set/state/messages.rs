@@ -9,6 +9,7 @@ use crate::error::Error;
 use crate::names::Name;
 use crate::session::LossReason;
 use crate::spi::{ClockReading, Stamp};
+use crate::streak::Memo;
 use crate::time::Instant;
 use crate::work_set::claim::Settled;
 use crate::work_set::item::Status;
@@ -50,6 +51,8 @@ pub(crate) enum Request {
     Sweep { caller: u64 },
     /// A runner has ended. Without other callers, the process is no worker from now on.
     Retire,
+    /// An earlier worker of this node was held back.
+    Recalled(Memo),
     /// The answer to [`Delivery::ReadClock`].
     Clock(Option<ClockReading>),
 }
@@ -77,6 +80,8 @@ pub(crate) enum Delivery {
     Lost { claim: u64, reason: LossReason },
     /// The store names the present session as the holder of these claims, which have outlasted another one.
     Resumed { claims: Vec<(u64, Name)> },
+    /// The next worker of this node should continue this streak, or none.
+    Remember(Option<Memo>),
     /// The driver has to read the store's clock for the rate limit.
     ReadClock,
 }

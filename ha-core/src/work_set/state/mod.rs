@@ -187,6 +187,7 @@ impl Machine for State {
             Input::Closing | Input::Tick | Input::Listed { .. } => {}
         }
         self.advance(context, out);
+        self.core.fitness.remember(context.now, out);
         let Parts { claiming, finishing, keyed, .. } = &mut self.parts;
         // Beside other callers, the turns might never run out.
         if !keyed.has_turns(&self.core) || !claiming.claimer.is_empty() {
@@ -248,6 +249,7 @@ impl State {
                 finishing.settler.release(claims, core, out);
                 claiming.claimer.push_front(want);
             }
+            Request::Recalled(memo) => core.fitness.on_recalled(&memo, now),
             Request::Retire => claiming.claimer.retire(),
             Request::Clock(reading) => claiming.on_clock(reading.as_ref(), now),
             Request::Settle { caller, policy, endings } => {

@@ -109,7 +109,7 @@ async fn all_heartbeats_of_an_election_count(cx: Context) {
     let node = cx.node("node").await;
     let main_loop = heartbeat(&cx);
     let database = heartbeat(&cx);
-    let election = node.election("timers").unwrap().heartbeat(&main_loop).heartbeat(&database);
+    let election = node.election("timers").unwrap().campaign_while(&main_loop).campaign_while(&database);
     tokio::time::sleep(limit(&cx) * 3 / 2).await;
     let _one = feed(&cx, &database);
     cx.not_within("a campaign with one silent heartbeat", cx.ttl() / 2, election.campaign()).await;
@@ -122,14 +122,14 @@ async fn a_dropped_heartbeat_expires_until_another_replaces_it(cx: Context) {
     let kept = heartbeat(&cx);
     let dropped = heartbeat(&cx);
     let _feeding = feed(&cx, &kept);
-    let election = node.election("timers").unwrap().heartbeat(&dropped).heartbeat(&kept);
+    let election = node.election("timers").unwrap().campaign_while(&dropped).campaign_while(&kept);
     drop(dropped);
     tokio::time::sleep(limit(&cx) * 3 / 2).await;
-    let election = election.heartbeat(&kept);
+    let election = election.campaign_while(&kept);
     cx.not_within("a campaign with a dropped heartbeat", cx.ttl() / 2, election.campaign()).await;
     let new = heartbeat(&cx);
     let _feeding = feed(&cx, &new);
-    let leading = cx.within("the node leads", 10, election.heartbeat(&new).campaign()).await.unwrap();
+    let leading = cx.within("the node leads", 10, election.campaign_while(&new).campaign()).await.unwrap();
     cx.not_within("the loss of the term", limit(&cx) * 3 / 2, leading.lost()).await;
 }
 
@@ -152,7 +152,7 @@ async fn all_heartbeats_of_a_member_count(cx: Context) {
 async fn a_withheld_candidacy_is_a_stall_and_a_problem(cx: Context) {
     let heartbeat = heartbeat(&cx);
     let standby = brisk(&cx, "standby").connect().await.in_time();
-    let _attached = standby.election("timers").unwrap().heartbeat(&heartbeat);
+    let _attached = standby.election("timers").unwrap().campaign_while(&heartbeat);
     withhold_and_resume(&cx, &standby, &heartbeat, "election").await;
 }
 

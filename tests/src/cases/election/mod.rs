@@ -9,11 +9,13 @@
 //! | [`leadership`] | `leadership::` | work as the leader, transfers and losses |
 //! | [`heartbeats`] | `heartbeats::` | leaders that hang, and nodes that withhold their candidacy |
 //! | [`outages`] | `outages::` | leaders in an outage of the store, and after it |
+//! | [`sick`] | `election_sick::` | leaders whose work fails or returns |
 //! | [`two_stores`] | `two_stores::` | an election on this store and a second one |
 
 pub(super) mod heartbeats;
 pub(super) mod leadership;
 pub(super) mod outages;
+pub(super) mod sick;
 pub(super) mod terms;
 pub(super) mod two_stores;
 

@@ -89,11 +89,16 @@ async fn work_that_does_not_end_loses_its_grant_in_the_second_phase(cx: Context)
 async fn a_leader_whose_work_has_returned_delays_no_shutdown(cx: Context) {
     let a = cx.node("a").await;
     let election = a.election("e").unwrap().drain_at_shutdown();
+    let has_led = tokio::sync::Notify::new();
     let stop = async {
-        cx.until("a leads", 30, async || election.leading().token().is_some()).await;
+        cx.within("a leads", 30, has_led.notified()).await;
         cx.within("a stops", 30, a.shutdown(HOUR)).await
     };
-    tokio::try_join!(election.run_with((), |(), _| async { Ok(()) }), stop).in_time();
+    let lead = election.run_with((), |(), _| async {
+        has_led.notify_one();
+        Ok(())
+    });
+    tokio::try_join!(lead, stop).in_time();
 }
 
 async fn partitions_that_drain_still_wait_for_a_restart(cx: Context) {

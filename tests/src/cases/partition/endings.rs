@@ -19,7 +19,7 @@ crate::case::cases! {
     "partitions_ending";
     work_that_returns_or_panics_is_restarted_after_growing_pauses { guarantee: "G288" }
     a_partition_moves_during_its_pause { guarantee: "G288" }
-    work_that_returns_is_reported_and_keeps_its_grant { guarantee: "G287" }
+    work_that_returns_is_reported_and_restarted { guarantee: "G287" }
     a_panic_is_reported_and_gives_all_partitions_up { guarantee: "G287" }
     partitions_without_a_member_have_no_owner { guarantee: "G303" }
     deleted_partitions_leave_nothing_and_their_tokens_go_on { guarantee: "G289" }
@@ -77,15 +77,18 @@ async fn a_partition_moves_during_its_pause(cx: Context) {
     assert_eq!(ledger.starts(), 3);
 }
 
-async fn work_that_returns_is_reported_and_keeps_its_grant(cx: Context) {
+async fn work_that_returns_is_reported_and_restarted(cx: Context) {
     let node = cx.node("node").await;
     let (mut events, shards) = (node.events(), partitions(&node, 2));
-    let (sender, mut grants) = tokio::sync::mpsc::unbounded_channel();
+    let (sender, mut grants_of_work) = tokio::sync::mpsc::unbounded_channel();
     let run = tokio::spawn(async move {
+        let mut has_returned = false;
         let work = shards.run(|partition, grant| {
             sender.send(grant).unwrap();
+            let returns = partition.id() == 1 && !has_returned;
+            has_returned |= returns;
             async move {
-                if partition.id() == 0 {
+                if !returns {
                     partition.revoked().await;
                 }
             }
@@ -93,15 +96,16 @@ async fn work_that_returns_is_reported_and_keeps_its_grant(cx: Context) {
         work.await
     });
     assert_eq!(next_ending(&cx, &mut events).await, (1, false));
-    let grants = [grants.recv().await.unwrap(), grants.recv().await.unwrap()];
-    assert!(grants.iter().all(ha_core::Grant::is_valid));
+    let grants = [grants_of_work.recv().await.unwrap(), grants_of_work.recv().await.unwrap()];
+    let again = cx.within("the work is called again", 30, grants_of_work.recv()).await.unwrap();
+    assert!(grants.iter().all(|earlier| earlier.token() < again.token()));
     partitions(&node, 2).group().set_status("node", Status::Drained).await.unwrap();
     cx.assert_until("both are released", 30, async || !grants.iter().any(ha_core::Grant::is_valid)).await;
     node.shutdown(cx.ttl() * 10).await.unwrap();
     while let Some(event) = events.next().await {
         assert!(!matches!(event, Event::PartitionWorkEnded { .. }), "revoked work may return: {event:?}");
     }
-    run.await.unwrap().unwrap_err();
+    run.await.unwrap().unwrap();
 }
 
 async fn a_panic_is_reported_and_gives_all_partitions_up(cx: Context) {

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use ha_core::ErrorKind;
 use ha_core::group::Profile;
 use ha_core::partition::Layout;
 use ha_core::spi::{Collection, Entry, Session};
@@ -107,7 +106,7 @@ async fn a_shutdown_ends_all_work_and_gives_everything_away(cx: Context) {
     let (first, _b) = (work(&ledger, &a, 6), work(&ledger, &b, 6));
     ledger.until(&cx, ["a", "b"], [3, 3]).await;
     a.shutdown(Duration::from_secs(5)).await.unwrap();
-    assert_eq!(cx.within("the run ends", 30, first.ended()).await.kind(), ErrorKind::Closed);
+    cx.within("the run ends", 30, first.ended()).await;
     ledger.until(&cx, ["a", "b"], [0, 6]).await;
 }
 

@@ -1,11 +1,13 @@
 //! Members whose work fails, hangs or keeps restarting, and the problems that show it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use ha_core::group::Profile;
 use ha_core::inspect::{Cause, Problem};
-use ha_core::partition::{DrainPolicy, OwnedPartition, Ownership, Partitions};
+use ha_core::partition::{DrainPolicy, OwnedPartition, Ownership, Partition, Partitions};
 use ha_core::spi::Collection;
 use ha_core::{Coordinator, Token};
 
@@ -13,13 +15,15 @@ use super::{Member, NAME, partitions};
 use crate::InTime;
 use crate::cases::common::EXPIRE;
 use crate::faults::Fault;
-use crate::fixtures::{Context, Ledger};
+use crate::fixtures::{Context, HOUR, Ledger};
 use crate::verbs::Verbs;
 
 crate::case::cases! {
     "partitions_sick";
     a_member_on_which_all_work_fails_gives_way { guarantee: "G394" }
     work_that_fails_on_the_only_member_is_a_problem_until_it_is_removed { guarantee: "G394" }
+    a_member_whose_processes_keep_failing_is_held_back_when_it_returns { guarantee: "G430" }
+    a_partition_that_fails_everywhere_moves_no_other_and_blames_no_member { guarantee: "G431" }
     an_evicted_node_joins_again_while_its_work_hangs { guarantee: "G395" }
     work_that_outlives_its_session_bars_only_its_own_name { guarantee: "G395", needs: [EXPIRE] }
     a_revocation_that_never_ends_is_a_problem_and_holds_up_no_new_name { guarantee: "G395" }
@@ -73,6 +77,54 @@ async fn work_that_fails_on_the_only_member_is_a_problem_until_it_is_removed(cx:
     until_problem(&cx, &node, Cause::NoneRunning, "").await;
     named(&node).names().remove(["typo"]).await.in_time();
     cx.until("all is well", 10, async || problems(&node).await.is_empty()).await;
+}
+
+async fn a_member_whose_processes_keep_failing_is_held_back_when_it_returns(cx: Context) {
+    let ledger = Ledger::new();
+    let healthy = Member::start(&cx, &ledger, "healthy", |node| partitions(node, 4)).await;
+    for _ in 0..3 {
+        let sick = cx.node("sick").await;
+        let mut ownership = partitions(&sick, 4).join().await.unwrap();
+        next(&cx, &mut ownership).await.report_fatal_failure("connection refused");
+        ownership.leave().await.in_time();
+        sick.shutdown(HOUR).await.in_time();
+    }
+    ledger.until(&cx, ["healthy"], [4]).await;
+    let starts = ledger.starts();
+
+    let sick = cx.node("sick").await;
+    let _ownership = partitions(&sick, 4).join().await.unwrap();
+    let words = "sick for a while, because all of them failed there: connection refused";
+    until_problem(&cx, &healthy.node, Cause::HeldBack, words).await;
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    assert_eq!((ledger.counts(["healthy"]), ledger.starts()), ([4], starts));
+}
+
+async fn a_partition_that_fails_everywhere_moves_no_other_and_blames_no_member(cx: Context) {
+    let healthy_starts = Arc::new(AtomicU32::new(0));
+    let work = async |starts: Arc<AtomicU32>, partition: Partition, _| {
+        if partition.id() == 0 {
+            return Err("its configuration is wrong".into());
+        }
+        starts.fetch_add(1, Ordering::Relaxed);
+        partition.revoked().await;
+        Ok(())
+    };
+    let nodes = [cx.node("a").await, cx.node("b").await, cx.node("c").await];
+    let mut members = tokio::task::JoinSet::new();
+    for node in &nodes {
+        let set = partitions(node, 3).min_members(3).restart_work(Duration::from_millis(50));
+        let starts = Arc::clone(&healthy_starts);
+        members.spawn(async move { set.run_with(starts, work).await });
+    }
+    until_problem(&cx, &nodes[0], Cause::Retrying, "keep failing at 0 on several members").await;
+    let has_one_each = async || {
+        let layout = partitions(&nodes[0], 3).layout().await.in_time();
+        BTreeSet::from_iter((0..3).filter_map(|id| Some(layout.owner_of(id)?.node))).len() == 3
+    };
+    cx.until("its first member has it again", 60, has_one_each).await;
+    assert!(problems(&nodes[0]).await.iter().all(|problem| problem.cause != Cause::HeldBack));
+    assert_eq!(healthy_starts.load(Ordering::Relaxed), 2);
 }
 
 async fn an_evicted_node_joins_again_while_its_work_hangs(cx: Context) {

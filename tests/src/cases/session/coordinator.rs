@@ -168,7 +168,7 @@ async fn a_service_that_stops_feeding_its_heartbeat_gives_up(cx: Context) {
 async fn a_leader_that_stops_feeding_its_heartbeat_resigns_and_keeps_the_rest(cx: Context) {
     let (node, other) = (cx.node("node").await, cx.node("other").await);
     let heartbeat = Heartbeat::new(cx.ttl() * 2).unwrap();
-    let election = node.election("timers").unwrap().heartbeat(&heartbeat);
+    let election = node.election("timers").unwrap().campaign_while(&heartbeat);
     let feeding = feed(&heartbeat, cx.ttl() / 10);
     let lock = node.mutex("deploy").unwrap().acquire().await.unwrap();
     let leading = cx.within("the node is elected", 10, election.campaign()).await.unwrap();

@@ -116,11 +116,7 @@ async fn so_can_the_holder_of_a_claim_and_the_callback_of_a_partition(cx: Contex
     let member = cx.node("member").await;
     let each = async {
         let flush = |_| async { call_back(&member, "flush", hold(&member, "early").await).await.unwrap() };
-        refused(
-            member.partitions("sensors", 1)?.each(|_, _| begun.notify_one(), flush).await,
-            ErrorKind::Closed,
-        );
-        Ok(())
+        member.partitions("sensors", 1)?.each(|_, _| begun.notify_one(), flush).await
     };
     shut_down_under(&cx, &member, &begun, each).await;
     assert_eq!(cx.operator().await.work_set::<u32>("mails").unwrap().stats().await.unwrap().ready, 2);
@@ -263,7 +259,11 @@ async fn the_closed_of_run_comes_after_the_result_of_a_handler_is_stored(cx: Con
             node.shutdown(HOUR).await
         };
         let service = async { tokio::try_join!(Box::pin(run), Box::pin(worker), shutdown) };
-        refused(cx.within("the service ends", 60, service).await, ErrorKind::Closed);
+        let ended = cx.within("the service ends", 60, service).await;
+        assert_eq!(
+            ended.err().map(|error| error.kind()),
+            (recipe == "election").then_some(ErrorKind::Closed)
+        );
         let status = other.work_set::<u32>("orders").unwrap().get(recipe).await.unwrap().unwrap().status();
         assert!(matches!(status, Status::Done(_)), "{recipe}: {status:?}");
     }

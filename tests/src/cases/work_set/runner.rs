@@ -260,6 +260,8 @@ impl serde::Serialize for Fragile {
     }
 }
 
+impl std::error::Error for Fragile {}
+
 impl std::fmt::Display for Fragile {
     fn fmt(&self, _: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         panic_quietly()

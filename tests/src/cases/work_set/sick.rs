@@ -21,6 +21,7 @@ crate::case::cases! {
     workers_that_fail_alike_are_not_held_back { guarantee: "G399" }
     workers_that_all_fail_are_a_problem { guarantee: "G399", needs: [COLLECTIONS] }
     a_worker_stays_held_back_through_a_pause { guarantee: "G399", needs: [COLLECTIONS] }
+    a_worker_stays_held_back_through_a_restart { guarantee: "G430", needs: [COLLECTIONS] }
     a_drained_worker_holds_no_other_back { guarantee: "G399", needs: [COLLECTIONS] }
     a_suspect_waits_for_a_node_that_has_not_crashed { guarantee: "G426" }
     the_only_node_gets_its_suspects_back { guarantee: "G426" }
@@ -115,6 +116,25 @@ async fn a_worker_stays_held_back_through_a_pause(cx: Context) {
     drop(sick.steer().pause(NAME).await.in_time());
     tokio::time::sleep(Duration::from_millis(500)).await;
     assert!(is_held_back(&healthy).await);
+}
+
+async fn a_worker_stays_held_back_through_a_restart(cx: Context) {
+    let healthy = cx.node("healthy").await;
+    add(&work(&healthy), ITEMS).await;
+    let mut handlers = Handlers::new(&cx);
+    handlers.spawn(work(&healthy), 1);
+    let _long_job = handlers.next().await;
+    let sick = cx.node("sick").await;
+    let (patient, _runner) = spawn_sick(&sick);
+    cx.until("it is held back", 30, async || is_held_back(&healthy).await).await;
+    let before = patient.attempts.load(Ordering::Relaxed);
+    cx.until("it has had a trial", 30, async || patient.attempts.load(Ordering::Relaxed) > before).await;
+    sick.shutdown(HOUR).await.in_time();
+
+    // This process has no failure of its own.
+    let sick = cx.node("sick").await;
+    handlers.spawn(work(&sick), 1);
+    cx.until("it is held back again", 30, async || is_held_back(&healthy).await).await;
 }
 
 async fn a_drained_worker_holds_no_other_back(cx: Context) {

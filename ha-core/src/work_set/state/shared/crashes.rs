@@ -15,6 +15,7 @@ use bytes::Bytes;
 use super::txn::millis;
 use crate::codec::{Reader, Writer};
 use crate::names::Name;
+use crate::session::failures::without_pid;
 use crate::spi::Entry;
 use crate::work_set::lists::{Origin, read_name};
 use crate::work_set::options::hash;
@@ -92,25 +93,9 @@ pub(crate) fn short_hash(text: &str) -> u32 {
     u32::try_from(hash(text.as_bytes(), 0) >> 32).unwrap_or_default()
 }
 
-/// The part of a node's name that a restart keeps. A default name ends with the process id, which a
-/// number may follow. So does the name of a worker of `hactl`.
-fn without_pid(node: &str, pid: u32) -> &str {
-    let pid = pid.to_string();
-    let without_number = node.trim_end_matches(|it: char| it.is_ascii_digit()).strip_suffix('-');
-    let strip = |name| str::strip_suffix(name, pid.as_str())?.strip_suffix(['-', '/']);
-    strip(node).or_else(|| strip(without_number?)).unwrap_or(node)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_name_loses_its_process_id_and_nothing_else() {
-        let kept = ["web-1-4242", "web-1-4242-2", "web-1/mails/4242", "web-1", "web-14242", "4242"];
-        let expected = ["web-1", "web-1", "web-1/mails", "web-1", "web-14242", "4242"];
-        assert_eq!(kept.map(|name| without_pid(name, 4242)), expected);
-    }
 
     #[test]
     fn a_session_is_recorded_once_and_the_latest_crashes_stay() {

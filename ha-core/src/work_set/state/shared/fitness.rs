@@ -4,7 +4,7 @@
 //! any healthy one. After a [`Streak`] of [`ERRORS`], the worker says in its entry that it is
 //! *failing*. Workers whose attempts succeed answer that they are *serving*. While one of them does, the
 //! failing worker is *held back*: it claims one item at a time, with growing pauses. Its first success
-//! ends that.
+//! ends that. A restart does not.
 //!
 //! So a worker is slowed down only beside one that is known to do better. If all fail alike, or the
 //! others are drained or idle, no worker serves.
@@ -25,13 +25,14 @@ use super::crashes::{Crash, REMEMBERED};
 use super::txn::millis;
 use super::workers::Workers;
 use crate::defects::{Bug, planted};
-use crate::engine::Context;
+use crate::engine::{Context, Output};
 use crate::log;
 use crate::names::Name;
-use crate::streak::{Rule, Streak};
+use crate::streak::{Memo, Rule, Streak};
 use crate::time::Instant;
 use crate::visible::Visible;
 use crate::work_set::record::Condition;
+use crate::work_set::state::{Delivery, Outputs};
 
 /// Scattered errors hardly make such a streak, and one bad item does not.
 const ERRORS: Rule = Rule {
@@ -56,6 +57,8 @@ const HEAD_START: Duration = Duration::from_secs(1);
 pub(crate) const TRIAL_AFTER: Duration = Duration::from_secs(15);
 /// A worker says that it is failing for this long after a failure. It may get no further item.
 const FAILING_FOR: Duration = Duration::from_secs(60);
+/// A stored streak expires, so a worker that stays held back stores it again.
+const REMEMBER_EVERY: Duration = Duration::from_secs(60 * 60);
 /// A worker stops serving once it has neither wanted nor held an item for this long.
 const IDLE_FOR: Duration = Duration::from_secs(10);
 /// The share of failures is a moving average over about this many attempts.
@@ -67,6 +70,8 @@ const WHOLE: u32 = 1 << 16;
 #[derive(Debug)]
 pub(crate) struct Fitness {
     errors: Streak<Name>,
+    /// When they were last stored for the next process of this node.
+    remembered_at: Option<Instant>,
     failed_share: u32,
     crashes: Crashes,
     condition: Condition,
@@ -105,12 +110,13 @@ impl Default for Fitness {
         let crashes = Crashes {
             known: Vec::new(),
             forgotten_at: None,
-            streak: Streak::new(&CRASHES),
+            streak: Streak::new(CRASHES),
             has_succeeded: false,
             unanswered_until: None,
         };
         Self {
-            errors: Streak::new(&ERRORS),
+            errors: Streak::new(ERRORS),
+            remembered_at: None,
             failed_share: 0,
             crashes,
             condition: Condition::Unstated,
@@ -141,6 +147,26 @@ impl Fitness {
         self.errors.on_failure(id, now);
     }
 
+    /// Continues the streak of an earlier process of this node, unless this one has succeeded.
+    pub(crate) fn on_recalled(&mut self, memo: &Memo, now: Instant) {
+        self.remembered_at = Some(now);
+        if !self.crashes.has_succeeded {
+            self.errors = Streak::resumed(ERRORS, memo, now);
+        }
+    }
+
+    /// Stores the streak while it holds this worker back, and deletes it after a success.
+    pub(crate) fn remember(&mut self, now: Instant, out: &mut Outputs) {
+        if !self.errors.is_complete() {
+            if self.remembered_at.take().is_some() {
+                out.push(Output::Deliver(Delivery::Remember(None)));
+            }
+        } else if self.errors.has_paused() && self.remembered_at.is_none_or(|at| at + REMEMBER_EVERY <= now) {
+            self.remembered_at = Some(now);
+            out.push(Output::Deliver(Delivery::Remember(Some(self.errors.memo("", "")))));
+        }
+    }
+
     /// Takes the crashes of the earlier processes of this node, the latest first.
     pub(crate) fn on_crashes_read(&mut self, mut known: Vec<Crash>, work_set: &Name, context: &Context<'_>) {
         let wall = millis(context.wall);
@@ -151,7 +177,7 @@ impl Fitness {
         }
         crashes.forgotten_at = known.first().map(|latest| context.now + (REMEMBERED - latest.age(wall)));
         crashes.unanswered_until = known.first().map(|_| context.now + ANSWER_TIME);
-        crashes.streak = Streak::new(&CRASHES);
+        crashes.streak = Streak::new(CRASHES);
         for crash in
             known.iter().rev().filter(|crash| crash.age(wall) < CRASHES_WITHIN && !crashes.has_succeeded)
         {
@@ -318,7 +344,7 @@ impl Crashes {
         self.streak.tick(now);
         self.unanswered_until.take_if(|until| *until <= now);
         if self.streak_ends().is_some_and(|end| end <= now) {
-            self.streak = Streak::new(&CRASHES);
+            self.streak = Streak::new(CRASHES);
         }
         if self.forgotten_at.take_if(|at| *at <= now).is_some() {
             self.known.clear();

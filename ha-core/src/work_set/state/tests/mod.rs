@@ -116,7 +116,9 @@ impl Play for State {
             Delivery::Deadline { .. } => News::Nothing,
             Delivery::Lost { claim, .. } => News::Ended { grant: claim },
             Delivery::Due { .. } => panic!("these tests keep no items"),
-            Delivery::Resumed { .. } | Delivery::ReadClock => panic!("these tests set no rate limit"),
+            Delivery::Resumed { .. } | Delivery::Remember(_) | Delivery::ReadClock => {
+                panic!("these tests set no rate limit")
+            }
         }
     }
 }

@@ -122,7 +122,7 @@ impl Node {
         let coordinator = self.connect_with(&self.process, adjust).await;
         let _guests = self.start_guests(&coordinator);
         let election = coordinator.election(NAME)?;
-        let election = if is_session { election } else { election.heartbeat(&heartbeat) };
+        let election = if is_session { election } else { election.campaign_while(&heartbeat) };
         let is_reported = || coordinator.health().stalls.iter().any(|stall| stall.cause == "heartbeat");
         let resume = async {
             self.rest(REPORTED_WITHIN, REPORTED_WITHIN).await;

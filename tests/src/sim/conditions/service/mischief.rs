@@ -83,6 +83,8 @@ impl serde::Serialize for Value {
     }
 }
 
+impl std::error::Error for Value {}
+
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         on_own_thread("`Display` of an error", 300);
