@@ -41,7 +41,8 @@ impl Supervisor {
         Self { log: Some((log, part.to_owned())), ..Self::of_process(runtime, rule, hold_back) }
     }
 
-    /// Stores nothing. That suits a slot or a lock: a waiter takes it at once, so a node that returns displaces none.
+    /// Stores nothing. That suits a slot or a lock: a waiter takes it at once, so a node that
+    /// returns displaces none.
     #[must_use]
     pub fn of_process(runtime: Arc<dyn Runtime>, rule: Rule, hold_back: Duration) -> Self {
         let state = Mutex::new(State { streak: Streak::new(rule), held_back_until: None });

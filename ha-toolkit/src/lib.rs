@@ -77,8 +77,9 @@
 //!
 //! # Writing a backend
 //!
-//! A service depends on this crate alone. A backend of your own is built on [`ha_core`], whose documentation has
-//! the contract and the parts that backends share. [`docs/writing-a-backend.md`](crate::manual) builds one.
+//! A service depends on this crate alone. A backend of your own is built on [`ha_core`], whose
+//! documentation has the contract and the parts that backends share.
+//! [`docs/writing-a-backend.md`](crate::manual) builds one.
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod backends;

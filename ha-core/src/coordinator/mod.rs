@@ -479,7 +479,8 @@ impl Coordinator {
         waiting::obstacle(self.shared())
     }
 
-    /// The failures of this node's work in the recipe `name`, for a [`Supervisor`](crate::supervisor::Supervisor).
+    /// The failures of this node's work in the recipe `name`, for a
+    /// [`Supervisor`](crate::supervisor::Supervisor).
     #[doc(hidden)]
     #[must_use]
     pub fn failures(&self, kind: Kind, name: &str) -> FailureLog {

@@ -90,7 +90,8 @@ pub(super) enum Request {
     Stopped { partition: u32, token: u64 },
     /// The same, and the service wants the partition again under a new grant.
     Restart { partition: u32, token: u64 },
-    /// The work under this grant has failed, after it `ran` for so long. After a fatal failure the process leaves.
+    /// The work under this grant has failed, after it `ran` for so long. After a fatal failure the
+    /// process leaves.
     Failed { partition: u32, token: u64, ran: Duration, reason: String, is_fatal: bool },
     /// Revoke all partitions, and answer `caller` when they have stopped.
     Leave { caller: u64 },

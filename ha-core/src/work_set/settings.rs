@@ -29,8 +29,9 @@ const TOLERANCE_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// The settings of a work-set that apply to all nodes. Each is off by default.
 ///
 /// # Changes
-/// A change waits through an outage of the store, unless you [bound it](crate::Coordinator::timeout). It fails
-/// with `Unsupported` on an observer, with `Closed` after a shutdown, and if the store refuses it.
+/// A change waits through an outage of the store, unless you
+/// [bound it](crate::Coordinator::timeout). It fails with `Unsupported` on an observer, with
+/// `Closed` after a shutdown, and if the store refuses it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]

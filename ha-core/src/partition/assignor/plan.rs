@@ -252,8 +252,9 @@ fn bad_partitions(watches: &Watches) -> BTreeSet<u32> {
     acks.filter(|ack| ack.health.fitness == Fitness::Fit).flat_map(|ack| ack.health.suspects()).collect()
 }
 
-/// Corrects the seat of a member that blames itself. If only `bad` partitions have failed on it, it is fit. It
-/// gets those back, because any other share would stop healthy work. A trial with one would show nothing.
+/// Corrects the seat of a member that blames itself. If only `bad` partitions have failed on it, it
+/// is fit. It gets those back, because any other share would stop healthy work. A trial with one
+/// would show nothing.
 fn beside_bad_partitions(seat: Seat, health: &Health, bad: &BTreeSet<u32>) -> Seat {
     let suspects = health.suspects();
     if !suspects.is_empty() && suspects.is_subset(bad) {

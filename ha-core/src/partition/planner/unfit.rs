@@ -55,7 +55,8 @@ pub(super) fn plan_around_unfit(problem: &Problem, plan: impl Fn(&Problem) -> Pl
     wanted
 }
 
-/// Shows each seat as the owner of the partitions that it takes back, so that a sticky planner moves no others.
+/// Shows each seat as the owner of the partitions that it takes back, so that a sticky planner
+/// moves no others.
 fn with_returns(problem: &Problem) -> Cow<'_, Problem> {
     let mut biased = Cow::Borrowed(problem);
     for (at, seat) in (0..).zip(&problem.seats) {
