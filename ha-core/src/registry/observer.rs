@@ -42,6 +42,8 @@ pub(super) struct ViewState {
     shown: BTreeMap<Arc<str>, Publication>,
     /// For each node that has pages, the last publication that has ended. No older one returns.
     ended: BTreeMap<Arc<str>, Revision>,
+    /// The nodes whose shown publication is from before a rollback. Its revision orders nothing any more.
+    outdated: BTreeSet<Arc<str>>,
     /// The publications from before an outage, during the grace period.
     awaited: BTreeMap<Arc<str>, Revision>,
     /// The nodes whose shown publication the store lacks.
@@ -71,6 +73,8 @@ impl Machine for ViewState {
             Input::Rollback { .. } => {
                 // The watch sends a snapshot of the new generation.
                 self.source = Source::default();
+                self.ended.clear();
+                self.outdated = self.shown.keys().cloned().collect();
                 out.push(Output::Reconciled);
             }
             Input::Committed { .. }
@@ -109,6 +113,7 @@ impl ViewState {
             touched: BTreeSet::new(),
             shown: BTreeMap::new(),
             ended: BTreeMap::new(),
+            outdated: BTreeSet::new(),
             awaited: BTreeMap::new(),
             kept: BTreeSet::new(),
             is_current: None,
@@ -172,6 +177,7 @@ impl ViewState {
             return;
         }
         self.kept.remove(node);
+        self.outdated.remove(node);
         let before = self.shown.remove(node);
         if let Some(before) = &before {
             entries.extend(before.entries_besides(next.as_ref()).map(|entry| (entry.id().clone(), None)));
@@ -191,6 +197,7 @@ impl ViewState {
         }
         let newest = self.pages.newest(node);
         if let Some(shown) = self.shown.get(node)
+            && !self.outdated.contains(node)
             && newest.as_ref().is_none_or(|it| it.created < shown.created || it.has_lost_a_page_of(shown))
             && !planted(Bug::EntriesVanishByPage)
         {

@@ -95,3 +95,21 @@ fn a_server_that_lags_ends_no_publication() {
     assert!(!watcher.change(2, Change::Put(pages[1].clone())).contains('-'));
     assert_eq!(watcher.0.is_current, Some(true));
 }
+
+#[test]
+fn a_publication_after_a_rollback_shows_although_its_revision_is_lower() {
+    let mut watcher = Watcher::new();
+    assert_eq!(watcher.snapshot(90, &[page("s-1.0", 90, 1, "a")]), "+a");
+    watcher.feed(Input::Rollback { hold_until: None });
+    assert_eq!(watcher.snapshot(5, &[page("s-2.0", 5, 1, "b")]), "-a+b");
+}
+
+#[test]
+fn a_publication_that_ended_before_a_rollback_hides_no_later_one() {
+    let pages = [page("s-1.0", 90, 2, "a"), page("s-1.1", 91, 2, "b")];
+    let mut watcher = Watcher::new();
+    watcher.snapshot(91, &pages);
+    assert_eq!(watcher.change(92, Change::Removed(pages[0].stamp().clone())), "-a-b");
+    watcher.feed(Input::Rollback { hold_until: None });
+    assert_eq!(watcher.snapshot(5, &[page("s-2.0", 5, 1, "c")]), "+c");
+}
