@@ -128,6 +128,7 @@ impl Error {
     }
 
     /// Sets the instant until which the backend holds back new grants.
+    #[doc(hidden)]
     #[must_use]
     pub fn with_until(mut self, until: Instant) -> Self {
         self.0.until = Some(until);
@@ -136,6 +137,7 @@ impl Error {
 
     /// Attaches the current generation of the store, which the caller may not know yet. It also
     /// sets [`until`](Self::until) to the end of the hold.
+    #[doc(hidden)]
     #[must_use]
     pub fn with_lineage(mut self, lineage: Lineage) -> Self {
         self.0.lineage = Some(lineage);
@@ -145,6 +147,7 @@ impl Error {
 
     /// Sets whether the store has refused the request for lack of space. A recipe then reports a
     /// stall without waiting for a ttl, and a work-set deletes its expired items.
+    #[doc(hidden)]
     #[must_use]
     pub fn with_store_full(mut self, is_full: bool) -> Self {
         self.0.is_store_full = is_full;
@@ -195,6 +198,7 @@ impl Error {
     }
 
     /// The generation of the store and its hold, if the error carries them.
+    #[doc(hidden)]
     #[must_use]
     pub fn lineage(&self) -> Option<Lineage> {
         self.0.lineage

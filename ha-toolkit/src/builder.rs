@@ -139,17 +139,20 @@ impl Builder {
 
     /// Holds all grants on behalf of another process on this host; see
     /// [`CoordinatorBuilder::on_behalf_of`].
+    #[doc(hidden)]
     pub fn on_behalf_of(self, pid: u32) -> Self {
         self.set(move |builder| builder.on_behalf_of(pid))
     }
 
     /// Lets the source of a move admit this process while `parent` lives; see
     /// [`CoordinatorBuilder::parent_session`].
+    #[doc(hidden)]
     pub fn parent_session(self, parent: SessionId) -> Self {
         self.set(move |builder| builder.parent_session(parent.clone()))
     }
 
     /// Lets the source of a move admit this short command; see [`CoordinatorBuilder::operator`].
+    #[doc(hidden)]
     pub fn operator(self) -> Self {
         self.set(CoordinatorBuilder::operator)
     }

@@ -114,7 +114,9 @@ pub use ha_core::manual;
 
 // For authors of backends and for the tools of this project. The documentation of `ha-core` has them.
 #[doc(hidden)]
-pub use ha_core::{backend, cas, runtime, setting, spi, supervisor};
+pub use ha_core::supervisor;
+#[doc(no_inline)]
+pub use ha_core::{backend, cas, runtime, setting, spi};
 
 #[cfg(feature = "metrics")]
 pub use ha_core::metrics;

@@ -20,6 +20,15 @@
 //! | the password for each login | [`PasswordSource`](crate::PasswordSource) |
 //! | takes that its store plans by a script | [`take_guards`], [`recall_take`], [`committed`] |
 //! | its own URLs, and their options | [`register`], [`UrlOptions`] |
+//!
+//! [`Error`](crate::Error) has three methods for backends, which its own page leaves out:
+//!
+//! * `with_until(Instant)` says until when the backend holds back new grants, or the store asks for a
+//!   pause.
+//! * `with_lineage(Lineage)` attaches the current generation of the store and the end of its hold.
+//!   `lineage()` reads it.
+//! * `with_store_full(bool)` says that the store lacks space. A recipe then reports a stall at once, and
+//!   a work-set deletes its expired items.
 
 mod batch;
 mod commit;

@@ -33,7 +33,7 @@ pub trait CasStore: Send + Sync + fmt::Debug + 'static {
 /// # Errors
 /// Return `Unavailable` whenever the store is unreachable, may have executed the request, or may
 /// still do so. Every other kind, such as `Denied`, tells the backend that the store has refused it.
-/// If the store asks for a pause, as with `Retry-After`, add [`Error::with_until`]. The session then
+/// If the store asks for a pause, as with `Retry-After`, add `Error::with_until`. The session then
 /// sends nothing until then, or for one timeout if that is shorter.
 #[async_trait]
 pub trait Objects: Send + Sync + fmt::Debug + 'static {

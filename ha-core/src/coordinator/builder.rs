@@ -139,8 +139,8 @@ impl CoordinatorBuilder {
     /// * No session of a living process is ended, also if it is stopped, traced or frozen. Copies of
     ///   a running virtual machine or process are not supported.
     /// * A process without this setting keeps its ttl.
-    /// * Neighbours never end a session that is held [on behalf of](Self::on_behalf_of) another
-    ///   process. Only [`Coordinator::report_crashes`] does.
+    /// * Neighbours never end a session that is held on behalf of another process, as those of `hactl`
+    ///   are. Only [`Coordinator::report_crashes`] does.
     pub fn crash_detection(mut self) -> Self {
         self.options.detects_crashes = true;
         self
@@ -161,6 +161,7 @@ impl CoordinatorBuilder {
     /// A process counts as exited once its parent has waited for it, so the parent can first clean
     /// up what the process left behind. [`exclusive_identity`](Self::exclusive_identity) overrides
     /// all of this.
+    #[doc(hidden)]
     pub fn on_behalf_of(mut self, pid: u32) -> Self {
         self.options.on_behalf_of = Some(pid);
         self
@@ -171,6 +172,7 @@ impl CoordinatorBuilder {
     ///
     /// The source of a [move](crate::moving) refuses new processes. It admits this one for as long as
     /// `parent` lives, and the move then waits for it too. The option has no other effect.
+    #[doc(hidden)]
     pub fn parent_session(mut self, parent: SessionId) -> Self {
         self.options.guest = Some(Guest::Child(parent));
         self
@@ -180,6 +182,7 @@ impl CoordinatorBuilder {
     /// it while the move waits for nodes, so that it can show, drain or end them.
     ///
     /// Do not set it in a service: it would start on the source again, and hold up the move.
+    #[doc(hidden)]
     pub fn operator(mut self) -> Self {
         self.options.guest = Some(Guest::Operator);
         self

@@ -233,8 +233,8 @@ impl Grant {
         self.end(reason);
     }
 
-    /// The session that holds the grant. A child process passes it to
-    /// [`parent_session`](crate::CoordinatorBuilder::parent_session).
+    /// The session that holds the grant. The source of a [move](crate::moving) admits a child process
+    /// that has it in `HA_PARENT_SESSION`.
     #[must_use]
     pub fn session(&self) -> &SessionId {
         self.0.life.session().id()

@@ -372,7 +372,7 @@ impl Lineage {
     /// lost. It would use numbers that are below the lost ones.
     ///
     /// # Errors
-    /// `Recovering`, which carries [this lineage](Error::lineage). Nothing was applied.
+    /// `Recovering`, which carries this lineage. Nothing was applied.
     pub fn admit(&self, txn: &Txn) -> Result<(), Error> {
         match txn.history() {
             Some(history) if history < self.generation() => Err(Error::new(ErrorKind::Recovering, "commit")

@@ -74,7 +74,9 @@ pub use follow::Follow;
 pub use watch::Watch;
 
 pub use crate::names::{Collection, Key};
-pub use crate::spi::{Change, Entry, Listing, Outcome, Page, Stamp, Txn, WatchEvent};
+#[doc(no_inline)]
+pub use crate::spi::Txn;
+pub use crate::spi::{Change, Entry, Listing, Outcome, Page, Stamp, WatchEvent};
 
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
