@@ -4,7 +4,7 @@
 //! recipe and of the node's name without the process id. No safety rests on it, so an error only costs the
 //! memory, and no call waits long for it.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -19,6 +19,7 @@ use crate::runtime::within;
 use crate::spi::{Entry, Page, Txn};
 use crate::stored::{Content, Declaration, Rule, collections};
 use crate::streak::Memo;
+use crate::sync::lock;
 use crate::time::Timestamp;
 
 collections! {
@@ -41,6 +42,13 @@ struct Record {
     at: Timestamp,
     #[serde(flatten)]
     memo: Memo,
+}
+
+/// The writes to one entry. They take turns, and each stores the latest state, so none undoes a later one.
+#[derive(Default)]
+struct Writes {
+    latest: Mutex<Option<Memo>>,
+    turn: tokio::sync::Mutex<()>,
 }
 
 /// The stored streaks of this node in one recipe.
@@ -82,8 +90,15 @@ impl FailureLog {
         let client = Client::of(&self.shared);
         let work = Work::begin(&client);
         let name = Name::internal(format!("{}-{}", self.prefix, digest(part)));
+        let writes: Arc<Writes> = self.shared.recipe("failures", &name, Arc::default);
+        *lock(&writes.latest) = memo;
         let task = async move {
-            let stored = within(&**client.shared().runtime(), PATIENCE, write(&client, name, memo)).await;
+            let in_turn = async {
+                let _turn = writes.turn.lock().await;
+                let memo = lock(&writes.latest).clone();
+                write(&client, name, memo).await
+            };
+            let stored = within(&**client.shared().runtime(), PATIENCE, in_turn).await;
             if !matches!(stored, Some(Ok(()))) {
                 log::debug!("the failures of this node are not stored, so a restart forgets them");
             }
@@ -111,8 +126,8 @@ async fn write(client: &Arc<Client>, name: Name, memo: Option<Memo>) -> Result<(
         (Some(stored), None) => Txn::new().delete(stored.stamp().clone()),
         (Some(stored), Some(value)) => Txn::new().update(stored.stamp().clone(), value),
         (None, Some(value)) => {
-            let oldest = client.list(FAILURES.collection(), Page::oldest(PRUNED)).await?.into_entries();
-            let outdated = oldest.iter().filter(|entry| recent(entry, at).is_none());
+            let oldest = client.list(FAILURES.collection(), Page::oldest(STREAKS_MAX)).await?.into_entries();
+            let outdated = oldest.iter().filter(|entry| recent(entry, at).is_none()).take(PRUNED);
             let txn = outdated.map(|entry| entry.stamp().clone()).fold(Txn::new(), Txn::delete);
             txn.create(FAILURES.collection().key(name), value)
         }
