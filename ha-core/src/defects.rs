@@ -444,6 +444,10 @@ defects! {
     AllMembersHeldBack,
     /// A member that is held back never gets a partition again.
     MemberNeverTried,
+    /// A member that is held back gets its share again by restarting.
+    RestartClearsMember,
+    /// A partition that fails everywhere counts against the member that has it alone.
+    BadPartitionBlamesMember,
     /// A node whose runs of a job fail gets as many as the others.
     SickNodeKeepsItsRuns,
     /// Work that outlives its grant keeps any name with the same number from starting.

@@ -142,7 +142,10 @@ impl Troubles {
     pub(super) fn add_failures(&mut self, members: &[Member], name_of: impl Fn(u32) -> Option<String>) {
         let mut seen = BTreeSet::new();
         let suspects = members.iter().flat_map(|member| &member.ack).flat_map(|ack| ack.health.suspects());
-        let shared = BTreeSet::from_iter(suspects.filter(|partition| !seen.insert(*partition)));
+        let mut shared = BTreeSet::from_iter(suspects.filter(|partition| !seen.insert(*partition)));
+        if planted(Bug::BadPartitionBlamesMember) {
+            shared.clear();
+        }
         for member in members {
             self.add_failures_of(member, &shared, &name_of);
         }
@@ -162,14 +165,20 @@ impl Troubles {
         if health.blocked.iter().any(|partition| !granted.contains(partition)) {
             self.barred.push(member.node.clone());
         }
-        let failing = health.failing.iter().copied().filter(|partition| granted.contains(partition));
         let suspects = health.suspects();
+        let is_excused = !suspects.is_empty() && suspects.is_subset(shared);
+        // A partition that returns to an excused member is known to fail, before it has done so again.
+        let failing = if is_excused && health.fitness.is_blamed() {
+            suspects
+        } else {
+            BTreeSet::from_iter(health.failing.iter().copied())
+        };
         let found = OfNode {
             node: member.node.clone(),
-            partitions: failing.filter_map(&name_of).collect(),
+            partitions: failing.intersection(&granted).copied().filter_map(&name_of).collect(),
             reason: health.reason.clone(),
             since: None,
-            is_excused: !suspects.is_empty() && suspects.is_subset(shared),
+            is_excused,
         };
         let is_held_back = match health.fitness {
             Fitness::HeldBack => true,

@@ -88,7 +88,7 @@ fn seeds_of_the_service_that_found_something_pass() {
 
 #[test]
 fn the_first_member_that_recovers_from_a_fault_of_all_takes_no_partitions_from_the_others() {
-    seeds_pass(Subject::Sick, &[484_207_081_979_000_170, 484_207_081_979_000_398]);
+    seeds_pass(Subject::Sick, &[484_207_081_979_000_170]);
 }
 
 #[test]

@@ -257,7 +257,9 @@ fn bad_partitions(watches: &Watches) -> BTreeSet<u32> {
 /// would show nothing.
 fn beside_bad_partitions(seat: Seat, health: &Health, bad: &BTreeSet<u32>) -> Seat {
     let suspects = health.suspects();
-    if !suspects.is_empty() && suspects.is_subset(bad) {
+    if planted(Bug::BadPartitionBlamesMember) {
+        seat
+    } else if !suspects.is_empty() && suspects.is_subset(bad) {
         seat.fitness(Fitness::Fit, 0).taking_back(suspects)
     } else if health.fitness == Fitness::OnTrial && bad.contains(&health.probe) {
         seat.avoiding(&[health.probe])

@@ -85,7 +85,7 @@ impl Failures {
     /// Continues where an earlier process of this node has stopped.
     pub(super) fn resumed(memo: &Memo, now: Instant) -> Self {
         let mut resumed = Self { member: Streak::resumed(MEMBER, memo, now), ..Self::default() };
-        if resumed.member.is_complete() {
+        if resumed.member.is_complete() && !planted(Bug::RestartClearsMember) {
             log::warn!(
                 "the partitions of this node have kept failing before its restart, so others go first"
             );

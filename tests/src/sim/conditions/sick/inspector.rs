@@ -1,7 +1,7 @@
 //! Compares the problems that `inspect` reports with the truth.
 
-use super::{HEALTH_IS_NO_PROBLEM, WAITING_WORK_IS_A_PROBLEM};
-use ha_core::inspect::{Problem, Severity};
+use super::{BAD_PARTITIONS_BLAME_NOBODY, HEALTH_IS_NO_PROBLEM, WAITING_WORK_IS_A_PROBLEM};
+use ha_core::inspect::{Cause, Problem, Severity};
 use ha_core::{Coordinator, Error};
 
 use super::scene::{Recipe, Scene, Sickness};
@@ -28,7 +28,8 @@ impl Node {
         // A problem may lapse for a moment, while a partition moves for its trial.
         let is_named =
             2 * names_sick_node.iter().filter(|is_named| **is_named).count() > names_sick_node.len();
-        let is_held_back = scene.share_max().is_some() && scene.recipe != Recipe::Job;
+        let is_held_back =
+            (scene.share_max().is_some() && scene.recipe != Recipe::Job) || scene.sickness == Sickness::Exits;
         if is_held_back && !is_named {
             self.truth().violation(format!(
                 "{WAITING_WORK_IS_A_PROBLEM}: no problem names the node that fails everything"
@@ -53,7 +54,8 @@ impl Node {
         problems.retain(|problem| problem.severity > Severity::Notice);
 
         for work in waiting().into_iter().filter(|work| before.contains(work)) {
-            let is_at_fault = work.is_on_sick_node && scene.sickness != Sickness::AllFail;
+            let is_at_fault =
+                work.is_on_sick_node && !matches!(scene.sickness, Sickness::AllFail | Sickness::BadPartition);
             let fits = |problem: &Problem| {
                 problem.name == NAME && (!is_at_fault || problem.message.contains(SICK_NODE))
             };
@@ -63,6 +65,12 @@ impl Node {
                     "{WAITING_WORK_IS_A_PROBLEM}: {work:?} is not among {problems:?}, at {began:?}"
                 ));
             }
+        }
+        if let Some(problem) = problems.iter().find(|problem| problem.cause == Cause::HeldBack)
+            && scene.sickness == Sickness::BadPartition
+            && (Scene::NOTICED_AT..scene.recovers_at()).contains(&began)
+        {
+            self.truth().violation(format!("{BAD_PARTITIONS_BLAME_NOBODY}: {problem}, at {began:?}"));
         }
         let is_harmless =
             matches!(scene.sickness, Sickness::None | Sickness::OtherSettings | Sickness::LongProfile);

@@ -20,6 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ha_core::{Coordinator, Error, Failure};
+use tokio::sync::Notify;
 
 use crate::sim::plan::{FaultKind, Plan};
 use crate::sim::rules::rules;
@@ -32,7 +33,7 @@ rules! {
     /// Work that healthy nodes could do waits for at most `Scene::patience`, and no item dies.
     F2 WORK_GOES_ON: Alone,
     /// A node that fails everything gets little work, but some, and its share once it has
-    /// recovered.
+    /// recovered. Restarts do not change that.
     F3 SICK_NODES_GET_LITTLE: Alone,
     /// If all nodes fail alike, none is throttled.
     F4 EQUALS_ARE_NOT_THROTTLED: Alone,
@@ -46,6 +47,8 @@ rules! {
     F8 REMOVALS_ARE_TOLD: Always,
     /// Workers complete items beside short programs that use up the write budget.
     F9 BUDGETS_ARE_SHARED: Alone,
+    /// A partition that fails everywhere moves no healthy one, and no problem blames a member.
+    F10 BAD_PARTITIONS_BLAME_NOBODY: Alone,
 }
 
 /// The name of the recipe that the nodes share.
@@ -58,6 +61,8 @@ const SAMPLE_EVERY: Duration = Duration::from_millis(200);
 struct Sick {
     scene: Scene,
     truth: Mutex<Truth>,
+    /// Makes the first node exit.
+    gives_up: Notify,
     /// The store of the runs with a write budget.
     objects: Arc<Mutex<ObjectStore>>,
 }
@@ -66,7 +71,12 @@ type Node = crate::sim::node::Node<Arc<Sick>>;
 
 pub(crate) fn new(options: &Options) -> Arc<dyn Workload> {
     let scene = Scene::of(options.seed());
-    Arc::new(Sick { scene, truth: Mutex::new(Truth::new(scene)), objects: Arc::default() })
+    Arc::new(Sick {
+        scene,
+        truth: Mutex::new(Truth::new(scene)),
+        gives_up: Notify::new(),
+        objects: Arc::default(),
+    })
 }
 
 #[async_trait]
@@ -165,6 +175,7 @@ impl Node {
                 biased;
                 ended = &mut work => return ended,
                 () = self.until_it_goes() => {}
+                () = self.own.gives_up.notified(), if self.process.index == 0 => self.truth().exited(),
             }
             if self.scene().sickness == Sickness::Flaps {
                 self.crash(&self.process, Some(self.millis(10, 3_000)));
@@ -190,6 +201,7 @@ impl Node {
                 tokio::try_join!(biased; self.own_partitions(node), self.work_within_budget(node)).map(drop)
             }
             (_, Sickness::Restarts { .. }) => self.restart_partitions(node).await,
+            (_, Sickness::Exits) => self.own_until_failure(node).await,
             (Recipe::Items | Recipe::Trackers, _) => self.handle_items(node).await,
             (Recipe::Names | Recipe::Numbers, _) => self.own_partitions(node).await,
             (Recipe::Job, _) => self.run_job(node).await,

@@ -1,6 +1,6 @@
 //! The members of a set of partitions, and the operator who changes its names.
 
-use super::REMOVALS_ARE_TOLD;
+use super::{BAD_PARTITIONS_BLAME_NOBODY, REMOVALS_ARE_TOLD};
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use ha_core::{Coordinator, Error, Failure, Grant};
 
 use super::scene::{Hang, Recipe, Scene, Sickness};
 use super::truth::{Hung, Run};
-use super::{NAME, Node};
+use super::{NAME, Node, WORKERS};
 
 const COUNT: usize = 12;
 /// In one scene, only the first node can run the names that begin like this.
@@ -21,16 +21,21 @@ const CUT_AT: Duration = Duration::from_secs(30);
 const STOPPING: Duration = Duration::from_millis(30);
 
 impl Node {
+    fn count(&self) -> usize {
+        if self.scene().sickness == Sickness::BadPartition { WORKERS } else { COUNT }
+    }
+
     fn partitions(&self, node: &Coordinator) -> Result<Partitions, Error> {
         let set = match self.scene().recipe {
             Recipe::Names => node.named_partitions(NAME)?,
-            _ => node.partitions(NAME, COUNT as u32)?,
+            _ => node.partitions(NAME, self.count() as u32)?,
         };
         let set = set.drain(Duration::from_secs(2), DrainPolicy::Wait);
         let is_first = self.process.index == 0;
         let profile = Profile::new();
         Ok(match self.scene().sickness {
             Sickness::None => set.drain_at_shutdown(),
+            Sickness::BadPartition => set.min_members(WORKERS),
             Sickness::Slow => set.drain(Duration::from_secs(5), DrainPolicy::Wait),
             Sickness::Hangs(Hang::AtLimit) => set.profile(profile.at_most(COUNT as u32 / 2)),
             Sickness::Hangs(Hang::Evicted) => set.drain(Duration::from_secs(2), DrainPolicy::Evict),
@@ -74,7 +79,7 @@ impl Node {
     pub(super) async fn own_partitions(&self, node: &Coordinator) -> Result<(), Error> {
         let set = self.partitions(node)?;
         if self.scene().recipe == Recipe::Numbers && self.truth().wanted() == 0 {
-            (0..COUNT).for_each(|number| self.truth().want(&number.to_string(), self.now()));
+            (0..self.count()).for_each(|number| self.truth().want(&number.to_string(), self.now()));
         }
         if !matches!(self.scene().sickness, Sickness::Hangs(_)) {
             return set.run_with((), |(), partition, grant| self.serve(partition, grant)).await;
@@ -90,6 +95,26 @@ impl Node {
         Ok(())
     }
 
+    /// Runs the partitions until the node shuts down, which a failure of its work makes it do.
+    pub(super) async fn own_until_failure(&self, node: &Coordinator) -> Result<(), Error> {
+        if self.truth().wanted() == 0 {
+            (0..COUNT).for_each(|number| self.truth().want(&number.to_string(), self.now()));
+        }
+        let mut ownership = self.partitions(node)?.join().await?;
+        while let Some(owned) = ownership.next().await {
+            self.spawn(self.clone().serve_or_exit(owned));
+        }
+        Ok(())
+    }
+
+    async fn serve_or_exit(self, owned: OwnedPartition) {
+        let serve = self.serve(owned.partition().clone(), owned.grant());
+        if let Some(Err(_)) = owned.cancellation().run_until_cancelled(serve).await {
+            owned.report_fatal_failure("connection refused");
+            self.own.gives_up.notify_waiters();
+        }
+    }
+
     async fn lose_session(self) {
         self.sleep_until(CUT_AT).await;
         self.cut_off(&self.process, self.plan.ttl * 2);
@@ -102,7 +127,8 @@ impl Node {
 
     async fn serve(&self, partition: Partition, grant: Grant) -> Result<(), Failure> {
         let sickness = self.scene().sickness;
-        let fails = || sickness.fails() && self.is_sick();
+        let is_bad = sickness == Sickness::BadPartition && partition.name() == "0";
+        let fails = || (sickness.fails() || is_bad) && self.is_sick();
         self.start(&partition, &grant, !fails());
         let until_sick = async {
             self.sleep_until(Scene::SICK_AT + self.millis(0, 500)).await;
@@ -117,6 +143,9 @@ impl Node {
                 self.truth().set_useful(partition.name(), &grant, false);
                 return Err("connection refused".into());
             }
+        }
+        if sickness == Sickness::BadPartition && !is_bad && self.is_sick() {
+            self.truth().violation(format!("{BAD_PARTITIONS_BLAME_NOBODY}: the healthy {partition} moves"));
         }
         if partition.is_removed() && self.truth().is_wanted(partition.name()) {
             self.truth().violation(format!(

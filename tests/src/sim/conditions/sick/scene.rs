@@ -27,6 +27,10 @@ pub(super) enum Sickness {
     Fails,
     /// The same, and it has too few items to be held back.
     FailsFew,
+    /// Its process exits when its work fails, and is restarted.
+    Exits,
+    /// Each node has one partition, and one of those fails everywhere.
+    BadPartition,
     /// The work fails on all nodes.
     AllFail,
     /// Its work does not return.
@@ -91,7 +95,7 @@ impl Recipe {
 
 impl Sickness {
     pub(super) fn fails(self) -> bool {
-        matches!(self, Self::Fails | Self::FailsFew | Self::AllFail)
+        matches!(self, Self::Fails | Self::FailsFew | Self::Exits | Self::AllFail)
     }
 }
 
@@ -120,12 +124,13 @@ impl Scene {
         add(&[Numbers], &[UsesUpBudget]);
         add(&[Trackers], &[FailsFew]);
         add(&[Items], &[Sickness::Crashes]);
+        add(&[Numbers], &[Sickness::Exits, Sickness::BadPartition]);
         scenes[(seed % scenes.len() as u64) as usize]
     }
 
     /// Whether the node with this index is sick at this time of the run.
     pub(super) fn is_sick(self, index: usize, now: Duration) -> bool {
-        (index == 0 || self.sickness == Sickness::AllFail)
+        (index == 0 || matches!(self.sickness, Sickness::AllFail | Sickness::BadPartition))
             && (Self::SICK_AT..self.recovers_at()).contains(&now)
     }
 
@@ -144,7 +149,8 @@ impl Scene {
     /// From this time on, no trace of the sickness is left. By then a pause before a restart can last
     /// 75 s with its jitter, and the work then needs 5 s to prove itself.
     pub(super) fn is_well_at(self) -> Duration {
-        let leaves_traces = self.sickness.fails() || matches!(self.sickness, Sickness::Hangs(_));
+        let leaves_traces =
+            self.sickness.fails() || matches!(self.sickness, Sickness::Hangs(_) | Sickness::BadPartition);
         self.recovers_at() + Duration::from_secs(if leaves_traces { 82 } else { 35 })
     }
 
@@ -155,7 +161,7 @@ impl Scene {
     /// How long the sick node may keep work from the healthy ones; `None` if there are none.
     pub(super) fn patience(self) -> Option<Duration> {
         let seconds = match (self.recipe, self.sickness) {
-            (_, Sickness::AllFail | Sickness::Restarts { .. }) => return None,
+            (_, Sickness::AllFail | Sickness::BadPartition | Sickness::Restarts { .. }) => return None,
             // Five ttls.
             (_, Sickness::UsesUpBudget) => 20,
             // An attempt takes until its deadline, or until its session has expired. The retry may meet

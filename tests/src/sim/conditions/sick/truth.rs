@@ -26,6 +26,8 @@ pub(super) struct Truth {
     work: Vec<(Duration, usize)>,
     /// How many polls were in time, and how many were not.
     polls: (usize, usize),
+    /// How often failing work has made the sick node exit.
+    exits: usize,
     violations: BTreeSet<String>,
 }
 
@@ -68,6 +70,7 @@ impl Truth {
             hung: BTreeMap::new(),
             work: Vec::new(),
             polls: (0, 0),
+            exits: 0,
             violations: BTreeSet::new(),
         }
     }
@@ -106,6 +109,10 @@ impl Truth {
 
     pub(super) fn attempted(&mut self, process: &Process, now: Duration) {
         self.work.push((now, process.index));
+    }
+
+    pub(super) fn exited(&mut self) {
+        self.exits += 1;
     }
 
     /// `name` was polled, and is due again at `next`.
@@ -200,6 +207,13 @@ impl Truth {
         {
             self.violation(format!(
                 "{SICK_NODES_GET_LITTLE}: the nodes get {while_sick:?} of the work, and then {afterwards:?}"
+            ));
+        }
+        // Three exits hold it back, and a trial causes another.
+        if scene.sickness == Sickness::Exits && (!(4..=5).contains(&self.exits) || !is_shared) {
+            let exits = self.exits;
+            self.violation(format!(
+                "{SICK_NODES_GET_LITTLE}: the node exits {exits} times, and then the nodes get {afterwards:?}"
             ));
         }
         if scene.sickness == Sickness::Hangs(Hang::Evicted) && while_sick[0] < 30 {
