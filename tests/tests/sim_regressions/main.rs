@@ -92,6 +92,11 @@ fn the_first_member_that_recovers_from_a_fault_of_all_takes_no_partitions_from_t
 }
 
 #[test]
+fn an_item_can_be_postponed_to_the_time_at_which_it_is_due_already() {
+    seeds_pass(Subject::Keys, &[341_877_280_431_000_275]);
+}
+
+#[test]
 fn a_worker_with_failures_that_leaves_delayed_items_to_the_others_starves_none() {
     seeds_pass(Subject::Work, &[484_207_081_979_001_585]);
 }

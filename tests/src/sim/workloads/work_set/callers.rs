@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use ha_core::rate::{Rate, RateLimit};
+use ha_core::runtime::Runtime;
 use ha_core::work_set::{Cancelled, DeadLetterFilter, Item, Postponed, Replaced, Status, WorkSet};
 use ha_core::{Coordinator, Error};
 
@@ -13,6 +14,8 @@ use crate::sim::cancel::{Cancel, run_or_drop};
 use crate::sim::counters::Counter;
 use crate::sim::node::Node;
 use crate::sim::rules::Scope;
+use crate::sim::world::cluster::nanos;
+use crate::sim::world::node::EPOCH;
 
 impl Node<Worker> {
     pub(super) fn start_callers(&self, coordinator: &Coordinator) -> Result<(), Error> {
@@ -118,9 +121,13 @@ impl Node<Worker> {
         let delay = self.one_of(&[0, 500, 1_500]);
         // Stored times are rounded down to milliseconds.
         let earliest = self.world.now() + delay * 1_000_000 - 1_000_000;
+        let now = nanos(self.process.runtime.wall_clock().saturating_sub(EPOCH));
+        let due = (now / 1_000_000 + delay) * 1_000_000;
         match self.ask(self.own.work.postpone(id, Duration::from_millis(delay))).await {
-            // It may have been due already.
-            Some(Postponed::Applied) if delay == 0 => call.has_found(Some(&Status::Ready)),
+            // It may have been due already, or at this very time.
+            Some(Postponed::Applied) if delay == 0 || call.has_begun_in(State::Waiting { due }) => {
+                call.has_found(Some(&Status::Ready));
+            }
             Some(Postponed::Applied) => call.has_changed(Some(&Status::Ready), |before, after| {
                 matches!(after.state, State::Waiting { due } if due >= earliest)
                     && before.payload == after.payload

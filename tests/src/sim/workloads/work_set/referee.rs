@@ -662,6 +662,11 @@ pub(super) struct Call {
 }
 
 impl Call {
+    /// Whether the item was in `state` when the call began.
+    pub(super) fn has_begun_in(&self, state: State) -> bool {
+        self.referee.notes().timeline(&self.id)[self.first].state == state
+    }
+
     /// Checks the answer that the item had `status`.
     pub(super) fn has_found(&self, status: Option<&Status>) {
         self.check(status, |states| states.iter().any(|state| state.is(status)));
