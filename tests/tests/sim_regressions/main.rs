@@ -92,6 +92,11 @@ fn the_first_member_that_recovers_from_a_fault_of_all_takes_no_partitions_from_t
 }
 
 #[test]
+fn an_old_waiter_is_admitted_beside_a_younger_holder_of_a_larger_number() {
+    seeds_pass(Subject::Load, &[341_877_280_431_000_259]);
+}
+
+#[test]
 fn an_item_can_be_postponed_to_the_time_at_which_it_is_due_already() {
     seeds_pass(Subject::Keys, &[341_877_280_431_000_275]);
 }

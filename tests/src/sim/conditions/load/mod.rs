@@ -21,7 +21,8 @@ use crate::sim::world::cluster::Cluster;
 use referee::Referee;
 
 rules! {
-    /// No grant exceeds the room of its lock, by the largest number of permits just in force.
+    /// No grant exceeds the room of its lock, by the largest number of permits just in force. A younger
+    /// holder that a larger number has admitted does not count.
     J1 ROOM_IS_KEPT: Always,
     /// While a process waits, another gets at most two grants for each share that the lock has.
     J2 OVERTAKING_IS_BOUNDED: Alone,

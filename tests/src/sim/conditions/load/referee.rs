@@ -4,6 +4,7 @@ use super::{HUNG_NODES_DO_NOT_LEAD, OVERTAKING_IS_BOUNDED, ROOM_IS_KEPT, ROOM_IS
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use ha_core::Token;
 use ha_core::defects::Part;
 
 use super::{IDLE_MAX, NAME, VACANT_MAX};
@@ -24,6 +25,8 @@ pub(super) struct Referee {
     /// Since when there is room that a node wants.
     idle_since: Option<u64>,
     grants: u64,
+    /// The largest number that was in force at each grant.
+    admitted_by: BTreeMap<Token, u64>,
     violations: BTreeSet<String>,
 }
 
@@ -123,8 +126,8 @@ impl Referee {
         cluster.world.note(now);
         self.grants += 1;
         self.idle_since = None;
-        let used = self.used(cluster);
         let room = self.room.recent(now).max().unwrap_or(0);
+        let used = self.used_within(cluster, room);
         if used > room {
             self.violation(format!("{ROOM_IS_KEPT}: {used} of {room} are held"));
         }
@@ -154,12 +157,28 @@ impl Referee {
     }
 
     fn used(&self, cluster: &Cluster) -> u64 {
-        let weight = |held: &Held| match held.share {
+        holders(cluster).iter().map(|held| self.weight(held)).sum()
+    }
+
+    /// What has to fit into `room` after a new grant. That leaves out the younger holders that a larger
+    /// number has admitted, which an older entry cannot see.
+    fn used_within(&mut self, cluster: &Cluster, room: u64) -> u64 {
+        let mut holders = holders(cluster);
+        let tokens = holders.iter().map(|held| held.grant.token());
+        let new = tokens.filter(|token| !self.admitted_by.contains_key(token)).max();
+        holders.retain(|held| {
+            let token = held.grant.token();
+            *self.admitted_by.entry(token).or_insert(room) <= room || new.is_none_or(|new| token < new)
+        });
+        holders.iter().map(|held| self.weight(held)).sum()
+    }
+
+    fn weight(&self, held: &Held) -> u64 {
+        match held.share {
             Part::Read => 1,
             Part::Permits { weight, .. } => weight.into(),
             _ => self.room.numbers[0].0,
-        };
-        cluster.grants.valid(cluster, |object| object.name == NAME).iter().map(weight).sum()
+        }
     }
 
     pub(super) fn sample(&mut self, cluster: &Cluster) {
@@ -186,4 +205,8 @@ impl Referee {
         }
         std::mem::take(self).violations
     }
+}
+
+fn holders(cluster: &Cluster) -> Vec<Held> {
+    cluster.grants.valid(cluster, |object| object.name == NAME)
 }
