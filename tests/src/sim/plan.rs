@@ -17,6 +17,8 @@ pub(super) struct Plan {
     pub(super) options: Options,
     /// How many nodes take part.
     pub(super) nodes: usize,
+    /// Whether the run has several workloads.
+    pub(super) has_guests: bool,
     /// How many tasks of each node contend for the same object.
     pub(super) callers: usize,
     /// The ttl of every node.
@@ -168,6 +170,7 @@ impl Plan {
             uses_recipes: true,
             retention: Duration::ZERO,
             has_tiny_transactions: options.one_in(8, "tiny transactions"),
+            has_guests: false,
             has_tiny_entries: false,
             declares_tiny_values: false,
             focus: None,

@@ -76,6 +76,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
     let condition = settings.condition.map(|condition| &condition.preset().workloads[0]);
     let workloads = Vec::from_iter(condition.into_iter().chain(preset.workloads).map(|make| make(&options)));
     let mut plan = Plan::draw(options, settings.nodes, settings.span);
+    plan.has_guests = workloads.len() > 1;
     workloads.iter().rev().for_each(|workload| workload.shape(&mut plan));
 
     let _planted = Planted::new(settings.defect);

@@ -84,7 +84,9 @@ impl Workload for Fleet {
         plan.has_tiny_transactions = plan.has_tiny_entries;
         let all_die = matches!(self.trouble, Trouble::AllRestart | Trouble::MostDie);
         let is_crowd = all_die && !plan.has_tiny_entries && plan.options.one_in(2, "a hundred nodes");
-        plan.nodes = if is_crowd { 100 } else { plan.nodes.max(3) };
+        // Each guest records every view of all the others, which for a hundred takes gigabytes.
+        let crowd = if plan.has_guests { 20 } else { 100 };
+        plan.nodes = if is_crowd { crowd } else { plan.nodes.max(3) };
         plan.ttl = TTL;
         plan.without_faults();
     }
