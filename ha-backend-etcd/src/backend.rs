@@ -14,7 +14,7 @@ use ha_core::backend::{
 };
 use ha_core::log;
 use ha_core::runtime::{Backoff, Runtime};
-use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest};
+use ha_core::spi::{Backend, Capabilities, Scope, Session, SessionId, SessionRequest, TokenBase};
 use ha_core::{Error, ErrorKind};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -120,6 +120,10 @@ impl fmt::Debug for EtcdBackend {
 impl Backend for EtcdBackend {
     fn capabilities(&self) -> &Capabilities {
         capabilities()
+    }
+
+    fn on_token_base(&self, read: &TokenBase) {
+        self.rollback.on_token_base(read);
     }
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {

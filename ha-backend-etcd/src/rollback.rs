@@ -8,10 +8,10 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use ha_core::Error;
-use ha_core::backend::{RollbackState, lock};
+use ha_core::backend::{RollbackState, TokenBases, lock};
 use ha_core::log;
 use ha_core::runtime::Instant;
-use ha_core::spi::{Lineage, Txn};
+use ha_core::spi::{Lineage, TokenBase, Txn};
 
 /// The shortest time without an answer that continues the history, after which that history ends.
 const DOUBTED_MIN: Duration = Duration::from_secs(5);
@@ -38,6 +38,7 @@ pub(crate) struct RollbackDetector {
     state: Mutex<State>,
     /// The cluster that each host of the URL was last seen to belong to.
     hosts: Mutex<BTreeMap<String, u64>>,
+    bases: Mutex<TokenBases>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -63,6 +64,10 @@ impl RollbackDetector {
     /// Notes that grants can last for `ttl`.
     pub(crate) fn expect_ttl(&self, ttl: Duration) {
         lock(&self.state).history.expect_ttl(ttl);
+    }
+
+    pub(crate) fn on_token_base(&self, read: &TokenBase) {
+        lock(&self.bases).saw(read, &mut lock(&self.state).history);
     }
 
     /// The known cluster and revision. No answer to a later request may be older.

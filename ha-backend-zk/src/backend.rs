@@ -12,7 +12,7 @@ use ha_core::backend::{
 use ha_core::runtime::{Backoff, Instant, Runtime, within};
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Outcome, Page, Renewal, Risk, Scope, Session, SessionId, SessionRequest, StoreCondition, Txn,
+    Outcome, Page, Renewal, Risk, Scope, Session, SessionId, SessionRequest, StoreCondition, TokenBase, Txn,
     WatchStream, WatchTarget,
 };
 use ha_core::{Error, ErrorKind};
@@ -254,6 +254,10 @@ impl fmt::Debug for ZkBackend {
 impl Backend for ZkBackend {
     fn capabilities(&self) -> &Capabilities {
         &CAPABILITIES
+    }
+
+    fn on_token_base(&self, read: &TokenBase) {
+        self.rollback.on_token_base(read);
     }
 
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {

@@ -17,9 +17,9 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use ha_core::Error;
-use ha_core::backend::{RollbackState, lock};
+use ha_core::backend::{RollbackState, TokenBases, lock};
 use ha_core::runtime::Instant;
-use ha_core::spi::{Lineage, Txn};
+use ha_core::spi::{Lineage, TokenBase, Txn};
 
 use crate::client::Stat;
 
@@ -30,6 +30,7 @@ pub(crate) struct RollbackDetector(Mutex<Known>);
 #[derive(Debug, Default)]
 struct Known {
     state: RollbackState,
+    bases: TokenBases,
     /// The latest versions of the nodes that proofs of life write to, by their paths.
     versions: BTreeMap<String, Stat>,
 }
@@ -38,6 +39,11 @@ impl RollbackDetector {
     /// Notes that grants can last for `ttl`.
     pub(crate) fn expect_ttl(&self, ttl: Duration) {
         lock(&self.0).state.expect_ttl(ttl);
+    }
+
+    pub(crate) fn on_token_base(&self, read: &TokenBase) {
+        let Known { state, bases, .. } = &mut *lock(&self.0);
+        bases.saw(read, state);
     }
 
     /// The latest transaction that was seen.
@@ -78,7 +84,7 @@ impl RollbackDetector {
     /// Checks a write to the node at `path`, which was sent when its version `baseline` was known.
     /// Returns the generation that the write belongs to.
     pub(crate) fn observe(&self, path: &str, baseline: Option<Stat>, written: Stat, now: Instant) -> u64 {
-        let Known { state, versions } = &mut *lock(&self.0);
+        let Known { state, versions, .. } = &mut *lock(&self.0);
         let known = versions.get(path).copied();
         // If less is known than when the write was sent, this rollback was detected meanwhile.
         let is_detected = baseline.is_some_and(|baseline| {

@@ -11,8 +11,8 @@ use async_trait::async_trait;
 use ha_core::Error;
 use ha_core::spi::{
     Backend, Capabilities, ClockReading, Collection, CollectionNames, CollectionPage, Listing, MoveHooks,
-    Outcome, Page, Renewal, Risk, Session, SessionId, SessionRequest, StoreCondition, Txn, WatchStream,
-    WatchTarget,
+    Outcome, Page, Renewal, Risk, Session, SessionId, SessionRequest, StoreCondition, TokenBase, Txn,
+    WatchStream, WatchTarget,
 };
 
 /// Wraps `backend` so that its calls, and those of its sessions, go through `hooks`.
@@ -146,6 +146,10 @@ impl Backend for WrappedBackend {
         let hooks = self.hooks.for_session(&request).unwrap_or_else(|| Arc::clone(&self.hooks));
         let session = self.hooks.on_open_session(&*self.backend, request).await?;
         Ok(Arc::new(WrappedSession { session, hooks }))
+    }
+
+    fn on_token_base(&self, read: &TokenBase) {
+        self.backend.on_token_base(read);
     }
 }
 

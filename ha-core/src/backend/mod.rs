@@ -15,7 +15,7 @@
 //! | keys and sessions in the rows of an SQL database | [`Places`], [`SessionNumber`] |
 //! | the addresses of a host, also while the name server is slow or down | [`Resolver`] |
 //! | watches that cost bounded memory | [`WatchBuffer`], [`watch_channel`] |
-//! | to notice a restored backup or a lossy failover | [`RollbackState`] |
+//! | to notice a restored backup or a lossy failover | [`RollbackState`], [`TokenBases`] |
 //! | to leave a store alone while a dump is restored | [`Restore`] |
 //! | the password for each login | [`PasswordSource`](crate::PasswordSource) |
 //! | takes that its store plans by a script | [`take_guards`], [`recall_take`], [`committed`] |
@@ -30,6 +30,7 @@
 //! * `with_store_full(bool)` says that the store lacks space. A recipe then reports a stall at once, and
 //!   a work-set deletes its expired items.
 
+mod bases;
 mod batch;
 mod commit;
 mod context;
@@ -50,6 +51,7 @@ mod slots;
 mod take;
 mod watch;
 
+pub use bases::TokenBases;
 pub use batch::Batcher;
 pub use commit::{Attempt, CommitProtocol, commit, fence_off, find_commit};
 pub use context::{SessionContext, node_of_session_record, session_record};

@@ -24,7 +24,8 @@ const STEP_MIN: Duration = Duration::from_millis(50);
 /// After a [rollback](Self::roll_back) nothing is granted until both of these hold:
 ///
 /// * The longest ttl has passed, so every holder of a lost grant has given up.
-/// * The store has passed the highest revision that was seen, so tokens grow again.
+/// * The store has passed the highest revision that was seen, so tokens grow again. A higher
+///   [base](super::TokenBases) can make up for that.
 ///
 /// A store that detects rollbacks by itself reports its generation and hold. The backend then only
 /// [follows](Self::follow) it.
@@ -139,13 +140,20 @@ impl RollbackState {
             known = self.revision,
             revision,
             "the store went back: was it restored from a backup, or rebuilt? all grants are given up, \
-             and new ones are held back; raise the base of the tokens and restart the nodes, or restore \
-             with a higher revision"
+             and new ones are held back; unless it is empty, raise the base of the tokens and restart the \
+             nodes, or restore with a higher revision"
         );
         self.barrier = self.barrier.max(self.revision);
         self.revision = revision;
         self.generation += 1;
         self.hold_until = self.hold_until.max(Some(now + self.longest_ttl()));
+    }
+
+    /// Ends the wait for the revision if tokens that are higher by `gain` exceed the lost ones.
+    pub(super) fn on_tokens_raised(&mut self, gain: u64) {
+        if gain > 0 && self.revision.saturating_add(gain) > self.barrier {
+            self.barrier = 0;
+        }
     }
 
     /// Learns from a store that says which `generation` it is in, and for how long it still holds

@@ -33,7 +33,7 @@ use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
 use crate::log;
 use crate::runtime::{Instant, IoThread, within};
-use crate::spi::{Backend, Lineage, Session, SessionId, SessionRequest, Txn};
+use crate::spi::{Backend, Lineage, Session, SessionId, SessionRequest, TokenBase, Txn};
 use crate::visible::first_few;
 
 /// The back-off after the first failure to open a session. It doubles up to [`BACK_OFF_MAX`].
@@ -621,6 +621,19 @@ impl Supervisor {
         None
     }
 
+    fn report_token_base(&self, Format { token_base: base, lineage, .. }: Format, before: u64) {
+        let identity = self.shared.identity();
+        if !identity.observer {
+            let namespace = identity.namespace.clone();
+            self.backend.on_token_base(&TokenBase {
+                namespace,
+                generation: lineage.generation(),
+                base,
+                before,
+            });
+        }
+    }
+
     /// Opens a session, and reads the namespace record and the registration. Returns `None` if a
     /// shutdown begins meanwhile.
     async fn open(&mut self) -> Result<Option<(Keepalive, Option<Found>)>, Error> {
@@ -641,8 +654,12 @@ impl Supervisor {
         let validity = self.validity_of(&*session);
         let proof =
             Proof { session: Arc::clone(&session), validity, sent, under_way: FuturesUnordered::new() };
+        let base_before = shared.token_base();
         match self.unless_closing(deadline, first_reads(&shared, proof)).await {
-            Ok(Some((proof, format, found))) => Ok(Some((self.begin(proof, format), found))),
+            Ok(Some((proof, format, found))) => {
+                self.report_token_base(format, base_before);
+                Ok(Some((self.begin(proof, format), found)))
+            }
             given_up => {
                 let may_have_name = self.first_attempt.take().is_some();
                 if may_have_name {

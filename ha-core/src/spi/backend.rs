@@ -50,6 +50,24 @@ pub trait Backend: Send + Sync + fmt::Debug + 'static {
     /// Dropping the future leaves either no session, or one that owns nothing and expires after its
     /// ttl.
     async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error>;
+
+    /// Learns the base of tokens that a new session has read. Only a store whose revisions can fall
+    /// needs it: see [`TokenBases`](crate::backend::TokenBases).
+    fn on_token_base(&self, _read: &TokenBase) {}
+}
+
+/// The number that a session adds to a revision to get a token.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct TokenBase {
+    /// The namespace of the session.
+    pub namespace: Name,
+    /// The generation of the store in which it was read.
+    pub generation: u64,
+    /// The base.
+    pub base: u64,
+    /// The highest base that earlier sessions of the same coordinator have used.
+    pub before: u64,
 }
 
 /// The parameters of [`Backend::open_session`].

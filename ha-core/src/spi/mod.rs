@@ -35,7 +35,7 @@ mod take;
 mod txn;
 mod watch;
 
-pub use backend::{Backend, SessionRequest};
+pub use backend::{Backend, SessionRequest, TokenBase};
 pub use capabilities::{Capabilities, Scope};
 pub use clock::ClockReading;
 pub use condition::StoreCondition;

@@ -82,8 +82,8 @@ impl<S> Testbed<S> {
     }
 
     /// Tests that a new process gets larger tokens after `empty` has wiped the store. An observer that
-    /// connects before it sees the same tokens.
-    pub fn empty_the_store(&self, store: &S, empty: impl FnOnce()) {
+    /// connects before it sees the same tokens. A process that keeps running gets larger ones too.
+    pub fn empty_the_store(&self, store: &S, empty: impl Fn()) {
         let url = (self.url)(store);
         let term = async || {
             let observer =
@@ -100,5 +100,18 @@ impl<S> Testbed<S> {
         empty();
         let (first, _) = run(term());
         assert!(first > last, "{first} follows {last}");
+
+        run(async {
+            let node = self.node(&url, "survivor").await;
+            let lock = node.mutex("m").unwrap();
+            for _ in 0..20 {
+                lock.acquire().await.in_time().release().await.in_time();
+            }
+            let lost = lock.acquire().await.in_time();
+            empty();
+            tokio::time::timeout(LONG, lost.lost()).await.in_time();
+            let next = lock.acquire_timeout(LONG * 2).await.in_time();
+            assert!(next.token() > lost.token(), "{next:?} follows {lost:?}");
+        });
     }
 }
