@@ -47,6 +47,7 @@ fn run_program<T: Termination>(module: &str, main: fn() -> T) {
     let folder = tempfile::tempdir().unwrap();
     let mut program = program_of(module);
     program.current_dir(&folder).env("HA_URL", url(&folder)).env("HA_NODE", "node-1");
+    program.env("SECOND_URL", format!("{}.second", url(&folder)));
     program.stdout(std::process::Stdio::piped());
     Runtime::new().unwrap().block_on(async {
         let mut process = program.spawn().unwrap();

@@ -512,6 +512,16 @@ defects! {
     NoFailoverUnreported,
     /// An observer shows the holder of a half as the leader.
     HalfShownAsLeader,
+    /// The fence entry is persistent, so a rollback revives it for good.
+    FenceOutlivesSession,
+    /// A process keeps the fence entry of its earlier term, which a rollback has revived.
+    RevivedFenceStays,
+    /// A command takes a leader that has vanished from one store for stopped.
+    AbsenceEndsTerm,
+    /// A command ends a term although no standby has both stores.
+    AnyStandbyWillDo,
+    /// A report on both stores shows only the first.
+    SecondStoreUnread,
 
     // The registry.
     /// A node forgets its entries when it loses its session.

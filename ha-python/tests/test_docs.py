@@ -38,6 +38,7 @@ os._exit(0)
 def test_a_sample_of_the_manual_runs(name, tmp_path):
     text = SAMPLES[name].replace("local:///tmp/", f"local://{tmp_path}/")
     settings = {**os.environ, "HA_URL": f"local://{tmp_path}/ha.db", "HA_NODE": "node-1"}
+    settings["SECOND_URL"] = f"local://{tmp_path}/second.db"
     with python("-c", RUN, text, env=settings, cwd=tmp_path) as process:
         assert process.wait(PATIENCE) == 0
 

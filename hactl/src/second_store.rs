@@ -40,7 +40,7 @@ impl SecondStore {
         Ok(Self { url, text: text.to_owned(), password_file })
     }
 
-    fn settings(&self, first: &Settings) -> Result<Settings> {
+    pub(crate) fn settings(&self, first: &Settings) -> Result<Settings> {
         if first.config.url.as_ref().is_some_and(|url| place(url) == place(&self.url)) {
             return Err(Failure::usage(
                 "cannot use --second-url: it is the first store again; name another one",

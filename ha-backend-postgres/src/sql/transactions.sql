@@ -34,7 +34,7 @@ end $$;
 -- Reads the text of a `Fence`.
 create or replace function ha.guards(namespace text, fence text) returns ha.guard[]
 language plpgsql stable as $$
-declare guards ha.guard[]; g ha.guard; bytes bytea; n bigint[]; is_of_state bool; parts int;
+declare guards ha.guard[]; g ha.guard; bytes bytea; n bigint[]; kind bigint; parts int;
 begin
     fence := lower(btrim(fence, E' \t\r\n'));
     if (namespace <> '' and fence like 'fence1-%' and length(fence) % 2 = 1
@@ -46,7 +46,7 @@ begin
     n := ha.read_number(bytes, 0);
     for guard in 1 .. least(n[1], length(bytes)) loop
         n := ha.read_number(bytes, n[2]::int);
-        is_of_state := n[1] <> 0;
+        kind := n[1];
         n := ha.read_number(bytes, n[2]::int);
         parts := least(n[1], length(bytes));
         g.place := '';
@@ -61,7 +61,11 @@ begin
         n := ha.read_number(bytes, n[2]::int);
         g.created := n[1];
         n := ha.read_number(bytes, n[2]::int);
-        g.modified := case when is_of_state then n[1] end;
+        g.modified := case when kind not in (0, 2) then n[1] end;
+        -- A term on two stores has an entry of one name in each of its sessions.
+        if kind = 2 then
+            select created into g.created from ha.entry where place = g.place and name = g.name;
+        end if;
         -- The detail of a stamp, which is empty on this store.
         n := ha.read_number(bytes, n[2]::int);
         guards := guards || g;

@@ -157,8 +157,9 @@ impl Coordinator {
     /// ```
     ///
     /// # Errors
-    /// `InvalidInput` for an invalid name, if `second` is this coordinator, or if it has another node name.
-    /// A campaign fails with `Incompatible` if a store is paired with a third one.
+    /// `InvalidInput` for an invalid name, if `second` is this coordinator or has another node name, or if
+    /// only one of the stores is in memory. A campaign fails with `Incompatible` if a store is paired
+    /// with a third one.
     pub fn election_on_two_stores(&self, name: &str, second: &Self) -> Result<Election, Error> {
         Election::on_two_stores([self.shared(), second.shared()], Name::parse_user("election", name)?)
     }

@@ -133,7 +133,13 @@ impl Election {
     }
 
     pub(crate) fn on_two_stores(stores: [&Arc<Shared>; 2], name: Name) -> Result<Self, Error> {
-        Ok(Self::with(Office::TwoStores(pair::engine(stores, &name)?)))
+        let office = Office::TwoStores(pair::engine(stores, &name)?);
+        // A coordinator without a session has no half that a missed heartbeat could end.
+        for heartbeats in stores.iter().filter(|it| !it.is_forked()).filter_map(|it| it.heartbeats.get()) {
+            office.callers().heartbeats.follow(heartbeats);
+            driver::monitor_heartbeats(&office);
+        }
+        Ok(Self::with(office))
     }
 
     fn with(office: Office) -> Self {

@@ -207,6 +207,27 @@ pub(super) struct PairedTerm {
     pub(super) half: Option<u64>,
     /// Whether the leader holds both halves, and renews both in time.
     pub(super) has_both: bool,
+    /// Whether the leader holds no half in the other store.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) lacks_other: bool,
+    #[serde(default, skip_serializing_if = "Lacking::is_empty")]
+    pub(super) lacking: Lacking,
+}
+
+/// The standbys that the leader sees in only one of its two stores. The last release records none.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Lacking {
+    /// The first few of them.
+    pub(super) nodes: Vec<String>,
+    /// Whether that holds for every standby.
+    pub(super) are_all: bool,
+}
+
+impl Lacking {
+    pub(super) fn is_empty(&self) -> bool {
+        self.nodes.is_empty()
+    }
 }
 
 /// The value of the tenure entry. Each grant replaces it by its stamp, so the new leader knows

@@ -1,11 +1,16 @@
 //! An election as operators see it.
 
+mod pair;
+
 use serde::Serialize;
+
+pub(crate) use pair::NoFailover;
+pub use pair::TwoStores;
 
 use super::history::{self, TermInfo};
 use super::record::{
-    CandidateRecord, Keys, LeaderRecord, Marker, Predecessor, TenureRecord, TermEnd, WithheldRecord, decode,
-    handover, predecessor, priority_of, rank,
+    CandidateRecord, Keys, LeaderRecord, Marker, Predecessor, TermEnd, WithheldRecord, decode, handover,
+    predecessor, priority_of, rank,
 };
 use crate::error::Error;
 use crate::names::{Key, Name};
@@ -44,21 +49,6 @@ pub struct ElectionInfo {
     leader_priority: Option<i32>,
 }
 
-/// An election on two stores, as one of them shows it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
-pub struct TwoStores {
-    /// The id of this store in the pair.
-    pub id: String,
-    /// The id of the other store. `None` while the two are being paired.
-    pub partner: Option<String>,
-    /// False while the leader lacks one of the stores, or while this one cannot tell whether it leads.
-    pub can_fail_over: bool,
-    /// The node of the latest term, if that has no recorded end and no half in this store. The node has
-    /// vanished, or leads through the other store.
-    pub possible_leader: Option<String>,
-}
-
 impl ElectionInfo {
     /// Adds those of `standing` that do not lead, in the order of their ranks.
     fn add_candidates(&mut self, mut standing: Vec<Entry>, tenure: Option<&Entry>) -> Result<(), Error> {
@@ -80,12 +70,6 @@ impl ElectionInfo {
             });
         }
         Ok(())
-    }
-
-    /// Whether the end of the present term would leave the election without a leader, because one of its
-    /// two stores is away.
-    pub(crate) fn lacks_failover(&self) -> bool {
-        self.two_stores.as_ref().is_some_and(|pair| !pair.can_fail_over)
     }
 
     /// Returns the node, with its priority, that would at once preempt `successor` as the leader.
@@ -120,7 +104,12 @@ pub struct Candidate {
 
 /// Reads an election, or the one inside a recipe of another `kind`.
 pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<Option<ElectionInfo>, Error> {
-    read_keys(reading, &Keys::new(kind.segment(), name)).await
+    let keys = Keys::new(kind.segment(), name);
+    let first = read_keys(reading, &keys).await?;
+    match reading.second_store() {
+        Some(second) if kind == Kind::Election => Ok(pair::combine(first, read_keys(second, &keys).await?)),
+        _ => Ok(first),
+    }
 }
 
 pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<ElectionInfo>, Error> {
@@ -148,9 +137,7 @@ pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<E
     if let Some(marker) = leader.and_then(Marker::of) {
         info.terms =
             terms.into_iter().map(|term| term.into_info(|revision| reading.token(revision))).collect();
-        let Marker { id, partner } = marker;
-        let pair = TwoStores { id, partner, can_fail_over: true, possible_leader: None };
-        return read_half(reading, keys, &record, info, pair).await.map(Some);
+        return pair::read_half(reading, keys, &record, info, marker).await.map(Some);
     }
     if let Some(entry) = leader {
         let LeaderRecord { node, address, since, note, after, .. } = decode(entry)?;
@@ -170,37 +157,6 @@ pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<E
     info.terms = terms.into_iter().map(|term| term.into_info(|revision| reading.token(revision))).collect();
     info.add_candidates(standing, tenure)?;
     Ok(Some(info))
-}
-
-/// Completes the report on an election on two stores. The holder of a half leads only once it has said so.
-async fn read_half(
-    reading: &Reading,
-    keys: &Keys,
-    record: &[Entry],
-    mut info: ElectionInfo,
-    mut pair: TwoStores,
-) -> Result<ElectionInfo, Error> {
-    let find = |key: &Key| record.iter().find(|entry| entry.key() == key);
-    let Some(half_keys) = keys.election().map(Keys::of_half) else { return Ok(info) };
-    let tenure = find(&keys.tenure).and_then(|entry| decode::<TenureRecord>(entry).ok());
-    if let Some(tenure) = tenure.filter(|tenure| tenure.paired.is_some() && tenure.ending.is_none()) {
-        let led = find(&half_keys.leader).and_then(|half| Some((half, tenure.led_by(half)?)));
-        pair.can_fail_over = led.is_some_and(|(_, term)| term.has_both);
-        if let Some((half, term)) = led {
-            let holder = reading.holder(half.clone(), tenure.node.clone(), tenure.since, term.note.clone());
-            info.leader = Some(Holder { token: term.token, ..holder });
-            info.address.clone_from(&term.address);
-            info.last_term = Some(term.after.clone());
-        } else {
-            pair.possible_leader = Some(tenure.node.clone());
-        }
-        if let Some(latest) = info.terms.first_mut() {
-            latest.end = if led.is_some() { TermEnd::Ongoing } else { TermEnd::Unknown };
-        }
-    }
-    info.two_stores = Some(pair);
-    info.add_candidates(reading.all(&half_keys.candidates).await?, find(&half_keys.tenure))?;
-    Ok(info)
 }
 
 /// The key of the entry that each new term rewrites. In a job it alone outlasts the nodes.

@@ -95,11 +95,20 @@ use rules::Judged;
 #[derive(Clone, Debug)]
 pub struct Inspector {
     shared: Arc<Shared>,
+    second_store: Option<Arc<Shared>>,
 }
 
 impl Inspector {
     pub(crate) fn new(shared: &Arc<Shared>) -> Self {
-        Self { shared: Arc::clone(shared) }
+        Self { shared: Arc::clone(shared), second_store: None }
+    }
+
+    /// Also reads the store of `second`, for the elections that use [both](crate::Coordinator::election_on_two_stores).
+    /// [`election`](Self::election) and [`problems`](Self::problems) then tell a leader that lacks a store from
+    /// one that has vanished.
+    #[must_use]
+    pub fn with_second_store(self, second: &Self) -> Self {
+        Self { second_store: Some(Arc::clone(&second.shared)), ..self }
     }
 
     /// The names of all recipes or nodes of one kind, in pages.
@@ -113,7 +122,7 @@ impl Inspector {
     /// # Errors
     /// As [all reports](Self#errors).
     pub async fn election(&self, name: &str) -> Result<Report<Option<ElectionInfo>>, Error> {
-        let reading = Reading::begin(&self.shared);
+        let reading = Reading::begin(&self.shared).with_second_store(self.second_store.as_ref());
         let name = Name::parse_user("election", name)?;
         let found = election::report::read(&reading, Kind::Election, &name).await?;
         judged(&reading, &name, found).await
@@ -418,7 +427,7 @@ impl Inspector {
     /// `Unsupported` if the backend cannot list collections. Otherwise as [all
     /// reports](Self#errors), except that a corrupt record is a problem.
     pub async fn problems(&self) -> Result<Report<Problems>, Error> {
-        let reading = Reading::begin(&self.shared);
+        let reading = Reading::begin(&self.shared).with_second_store(self.second_store.as_ref());
         let problems = Problems::read(&reading).await?;
         Ok(Report { problems: problems.problems.clone(), ..reading.report(problems) })
     }

@@ -9,7 +9,7 @@ use super::{Backlog, ElectionInfo, GroupInfo, JobInfo, LockInfo, NodeInfo, TermI
 use crate::defects::{Bug, planted};
 use crate::election::TermEnd;
 use crate::group::Status;
-use crate::report::{Cause, Problem, ProcessInfo, TaskState};
+use crate::report::{Cause, Holder, Problem, ProcessInfo, TaskState};
 use crate::session::Kind;
 use crate::time::Timestamp;
 use crate::visible::first_few;
@@ -95,35 +95,44 @@ impl Judged for ElectionInfo {
 
 /// Finds what only an election on two stores can lack. Returns true if that explains a missing leader.
 fn judge_pair(election: &ElectionInfo, pair: &TwoStores, found: &mut Findings<'_>) -> bool {
-    let Some(node) = &pair.possible_leader else {
-        if !pair.can_fail_over
-            && let Some(leader) = &election.leader
-        {
-            let message = format!("has no failover: {} leads, but lacks its other store", leader.node);
-            found.add(Cause::NoFailover, None, message);
-        }
-        let last = election.terms.first().filter(|term| found.has_lasted(term.ended, HAND_OVER));
-        let Some((last, next)) = last.zip(election.candidates.first()) else { return false };
-        let message = format!(
-            "has no leader: {}, and {} needs the other store too; check that one",
-            end_of(last),
-            next.node
-        );
-        found.add(Cause::NoLeader, last.ended, message);
-        return true;
-    };
-    // A new leader announces its term a moment after it has recorded it.
-    if found.has_lasted(election.terms.first().and_then(|term| term.since), HAND_OVER) {
-        let what = format!("{node} has vanished, or leads through the other store alone");
-        if election.candidates.is_empty() {
-            found.add(Cause::NoLeader, None, format!("has no leader and no candidate here: {what}"));
-        } else {
+    let latest = election.terms.first();
+    if let Some(Holder { node, .. }) = &election.leader {
+        if !pair.can_fail_over {
             found.add(
                 Cause::NoFailover,
                 None,
-                format!("has no failover until a node has both stores: {what}"),
+                format!("has no failover: {node} leads, but lacks its other store"),
             );
+        } else if pair.lacks_standby {
+            let standbys = first_few(&pair.standbys_with_one_store);
+            let message = format!("has no failover: {node} leads, and its standbys lack a store: {standbys}");
+            found.add(Cause::NoFailover, None, message);
         }
+        return false;
+    }
+    let Some(node) = &pair.possible_leader else {
+        let Some((last, next)) = latest.zip(election.candidates.first()) else { return false };
+        let ended = last.ended.or(last.crash.as_ref().map(|crash| crash.time));
+        // No store has the time at which a leader has vanished from both.
+        let is_overdue = found.has_lasted(ended.or(last.since), HAND_OVER);
+        if is_overdue {
+            let why = format!("{}, and {} needs the other store too", end_of(last), next.node);
+            found.add(Cause::NoLeader, ended, format!("has no leader: {why}; check that one"));
+        }
+        return is_overdue;
+    };
+    // A new leader announces its term a moment after it has recorded it.
+    if found.has_lasted(latest.and_then(|term| term.since), HAND_OVER) {
+        let what = format!("{node} has vanished, or leads through the other store alone");
+        let (cause, message) = if pair.had_only_this_store {
+            let unless = "unless it has regained the other; `hactl status --second-url` reads both";
+            (Cause::NoLeader, format!("has no leader: {node} had only this store, and has lost it, {unless}"))
+        } else if election.candidates.is_empty() {
+            (Cause::NoLeader, format!("has no leader and no candidate here: {what}"))
+        } else {
+            (Cause::NoFailover, format!("has no failover until a node has both stores: {what}"))
+        };
+        found.add(cause, None, message);
     }
     true
 }

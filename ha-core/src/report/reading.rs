@@ -30,6 +30,7 @@ pub(crate) struct Reading {
     commands: OnceCell<Vec<Command>>,
     crashes: OnceCell<Vec<CrashRecord>>,
     processes: OnceCell<Vec<ProcessInfo>>,
+    second_store: Option<Box<Self>>,
 }
 
 impl Reading {
@@ -42,7 +43,17 @@ impl Reading {
             commands: OnceCell::new(),
             crashes: OnceCell::new(),
             processes: OnceCell::new(),
+            second_store: None,
         }
+    }
+
+    /// Also reads the elections on two stores from the `second` one.
+    pub(crate) fn with_second_store(self, second: Option<&Arc<Shared>>) -> Self {
+        Self { second_store: second.map(Self::begin).map(Box::new), ..self }
+    }
+
+    pub(crate) fn second_store(&self) -> Option<&Self> {
+        self.second_store.as_deref()
     }
 
     pub(crate) fn shared(&self) -> &Arc<Shared> {

@@ -265,6 +265,7 @@ fn monitor_heartbeats(connection: &Connection, heartbeats: &[Heartbeat], runtime
     for heartbeat in heartbeats {
         monitor.attach(heartbeat, runtime);
     }
+    connection.shared.heartbeats.get_or_init(|| monitor.heartbeats());
     let shared = Arc::downgrade(&connection.shared);
     monitor.start(runtime, &connection.dropped, move |healthy| {
         shared.upgrade().map(|shared| shared.control(Control::Health(healthy))).is_some()

@@ -228,6 +228,19 @@ impl Monitor {
         self.changed.notify_one();
     }
 
+    /// Adds heartbeats that always count, and that another monitor has started.
+    pub(crate) fn follow(&self, heartbeats: &Heartbeats) {
+        let always = &mut lock(&self.watched).always;
+        let new = Vec::from_iter(heartbeats.0.iter().filter(|beat| !always.contains(beat)).cloned());
+        always.0.extend(new);
+        self.changed.notify_one();
+    }
+
+    /// The heartbeats that always count.
+    pub(super) fn heartbeats(&self) -> Heartbeats {
+        lock(&self.watched).always.clone()
+    }
+
     /// Makes `heartbeats` count from `now` on, for as long as `grant` keeps other nodes from leading.
     pub(crate) fn begin_term(&self, grant: &Grant, heartbeats: Heartbeats, now: Instant) {
         let term = Term { grant: grant.clone(), began: now, heartbeats, is_hung: false };

@@ -19,6 +19,7 @@ use super::commands::{Commands, OwnCommands, Successor};
 use super::events::{Event, Events, Reporter};
 use super::format::{Bases, Guest};
 use super::grant::Grant;
+use super::health::Heartbeats;
 use super::lifetime::{Lifetime, LossReason};
 use super::meters::Meters;
 use super::outages::Outages;
@@ -149,6 +150,8 @@ pub(crate) struct Shared {
     closed: CancellationToken,
     admission: Admission,
     outages: Outages,
+    /// The heartbeats without which the coordinator gives up its session, if it has any.
+    pub(crate) heartbeats: OnceLock<Heartbeats>,
     /// The session that had the name of this node, if its process is proven dead.
     dead_predecessor: OnceLock<SessionId>,
     servers: Arc<Running>,
@@ -192,6 +195,7 @@ impl Shared {
             closed: CancellationToken::new(),
             admission: Admission::default(),
             outages: Outages::default(),
+            heartbeats: OnceLock::new(),
             dead_predecessor: OnceLock::new(),
             servers: Running::new(),
             runners: Running::new(),

@@ -10,14 +10,15 @@ use std::time::Duration;
 
 use super::Answer::{self, Done, Refused, Unknown};
 use super::Steering;
+use super::pair::{out_of_reach, refuse_without_failover};
 use crate::defects::{Bug, planted};
-use crate::election::pair::unpair::{Unpairing, unpair};
+use crate::election::report::NoFailover;
 use crate::error::{Effect, Error, ErrorKind};
-use crate::inspect::{ElectionInfo, Role, node};
+use crate::inspect::{Role, node};
 use crate::lock::permits::{self, Setting};
 use crate::log;
 use crate::names::Name;
-use crate::report::{Holder, ProcessInfo, Reading, each};
+use crate::report::{Holder, ProcessInfo, Reading};
 use crate::runtime::{Backoff, Instant};
 use crate::session::commands::Wanted;
 use crate::session::commands::record::{
@@ -92,15 +93,24 @@ impl<'a> Call<'a> {
         let Some(info) = election::report::read(&self.reading(), Kind::Election, name).await? else {
             return Ok(self.not_there(Kind::Election));
         };
-        let lacks_failover = info.lacks_failover();
-        let Some(leader) = info.leader else { return Ok(Refused(format!("no node leads {name:?} now"))) };
+        let Some(leader) = info.leader.clone() else {
+            return Ok(match info.possible_leader() {
+                Some(node) => out_of_reach(name, node),
+                None => Refused(format!("no node leads {name:?} now")),
+            });
+        };
         if to == Some(leader.node.as_str()) {
             return Ok(Done);
         }
-        if lacks_failover && !self.steering.allows_no_failover {
-            return Ok(no_failover(name));
+        let is_meant = |node: &str| to.is_none_or(|to| to == node);
+        let meant = info.candidates.iter().filter(|it| is_meant(&it.node));
+        let next = meant.min_by_key(|it| !info.has_all_stores(&it.node));
+        if let Some(why) = self.no_failover(&info, is_meant)
+            && (next.is_some() || why == NoFailover::LeaderLacksStore)
+        {
+            return Ok(refuse_without_failover(name, why));
         }
-        let Some(next) = info.candidates.iter().find(|it| to.is_none_or(|to| to == it.node)) else {
+        let Some(next) = next else {
             return Ok(Refused(match to {
                 Some(to) => format!("node {to:?} is not a candidate in {name:?}"),
                 None => format!("no other node is a candidate in {name:?}"),
@@ -130,12 +140,13 @@ impl<'a> Call<'a> {
         let reading = self.reading();
         let name = &self.name;
         let holders: Option<Vec<Holder>> = match kind {
-            Kind::Election | Kind::Job => match election::report::read(&reading, kind, name).await? {
-                Some(info) if info.lacks_failover() && !self.steering.allows_no_failover => {
-                    return Ok(no_failover(name));
+            Kind::Election | Kind::Job => {
+                let info = election::report::read(&reading, kind, name).await?;
+                if let Some(refusal) = info.as_ref().and_then(|info| self.refuse_to_let_go(info)) {
+                    return Ok(refusal);
                 }
-                info => info.map(|it| Vec::from_iter(it.leader)),
-            },
+                info.map(|it| Vec::from_iter(it.leader))
+            }
             Kind::Lock => {
                 let info = crate::lock::report::read(&reading, name).await?;
                 info.map(|info| info.holders.into_iter().map(|place| place.holder).collect())
@@ -165,6 +176,7 @@ impl<'a> Call<'a> {
         successor: Option<&Stamp>,
     ) -> Result<Answer, Error> {
         let node = &holder.node;
+        let is_term = command.kind == Kind::Election;
         let entry = Incarnation::of(&holder.stamp);
         let successor = successor.map(Incarnation::of);
         let posted =
@@ -183,7 +195,7 @@ impl<'a> Call<'a> {
                 Err(error) => Unknown(format!("node {node:?} was asked; {error}")),
             });
         }
-        Ok(Done)
+        Ok(if is_term { self.until_term_is_over(holder).await } else { Done })
     }
 
     /// Drains a node or pauses a work-set.
@@ -195,13 +207,13 @@ impl<'a> Call<'a> {
             if let Some(entry) = reading.one(&key).await? {
                 break entry.stamp().clone();
             }
+            if kind == Kind::Node
+                && let Some(refusal) = self.refuse_to_drain(&reading, concerned.is_some()).await?
+            {
+                return Ok(refusal);
+            }
             if concerned.is_none() && !self.steering.allows_absent {
                 return Ok(self.not_there(kind));
-            }
-            if kind == Kind::Node
-                && let Some(election) = self.led_without_failover(&reading).await?
-            {
-                return Ok(no_failover(&election));
             }
             let record = Record { command: self.command(action.clone(), kind, None), address: None };
             if let Some(stamp) = self.create(Txn::new().create(key.clone(), record.encode())).await? {
@@ -227,37 +239,6 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// An election that a drain would leave without a leader, unless the operator has accepted that.
-    async fn led_without_failover(&self, reading: &Reading) -> Result<Option<Name>, Error> {
-        if self.steering.allows_no_failover || !reading.shared().capabilities().lists_collections {
-            return Ok(None);
-        }
-        let mut page = Kind::Election.first_page();
-        while let Some(names) = reading.names(&mut page).await? {
-            let found = each(&names, |name| Box::pin(readable_election(reading, name))).await?;
-            for (name, info) in names.iter().zip(found) {
-                let Some(info) = info.filter(ElectionInfo::lacks_failover) else { continue };
-                let leader =
-                    info.leader.map(|it| it.node).or(info.two_stores.and_then(|it| it.possible_leader));
-                if leader.is_some_and(|node| covers(self.name.as_str(), &node)) {
-                    return Ok(Some(name.clone()));
-                }
-            }
-        }
-        Ok(None)
-    }
-
-    async fn unpair(&self) -> Result<Answer, Error> {
-        let name = &self.name;
-        Ok(match unpair(&self.client, name).await? {
-            Unpairing::Done => Done,
-            Unpairing::NotPaired => {
-                Refused(format!("election {name:?} has no marker of a pair in this store"))
-            }
-            Unpairing::InUse => Refused(format!("nodes take part in {name:?}; stop all of them first")),
-        })
-    }
-
     /// Names what a drain or a pause still waits for.
     async fn missing(
         &self,
@@ -280,6 +261,9 @@ impl<'a> Call<'a> {
         left.retain(|holding| !matches!(holding.role, Role::Assigns | Role::Member { available: false }));
         let mut left: Vec<String> = left.iter().map(|it| format!("{} {:?}", it.kind, it.name)).collect();
         left.dedup();
+        if left.is_empty() {
+            left = self.terms_out_of_sight().await?;
+        }
         Ok((!left.is_empty()).then(|| first_few(&left)))
     }
 
@@ -482,21 +466,6 @@ impl<'a> Call<'a> {
 
 pub(super) fn pauses() -> Backoff {
     Backoff::new(Duration::from_millis(5), Duration::from_millis(500))
-}
-
-/// A corrupt election must not prevent a drain.
-async fn readable_election(reading: &Reading, name: &Name) -> Result<Option<ElectionInfo>, Error> {
-    match election::report::read(reading, Kind::Election, name).await {
-        Err(error) if error.kind() == ErrorKind::Corrupt => Ok(None),
-        read => read,
-    }
-}
-
-fn no_failover(election: &Name) -> Answer {
-    Refused(format!(
-        "one of the two stores of {election:?} is away, so no node could lead until it is back; to accept \
-         that, use --without-failover, or that option of `steer` in code"
-    ))
 }
 
 /// A process that has to confirm a drain or a pause.

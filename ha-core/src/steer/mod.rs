@@ -8,6 +8,7 @@
 // polls for its effect. The node's side is `session::commands`.
 mod call;
 mod job;
+mod pair;
 mod partitions;
 
 use std::fmt;
@@ -114,9 +115,9 @@ impl Steering {
         Self { allows_absent: true, ..self }
     }
 
-    /// Also ends the term of an election on [two stores](crate::Coordinator::election_on_two_stores) while
-    /// one of them is away. No node then leads until it is back. By default a hand-over, a release or a drain
-    /// that would do so is refused.
+    /// Also ends the term of an election on [two stores](crate::Coordinator::election_on_two_stores) that
+    /// no standby can take, because the leader or all standbys lack a store, or none stands. No node then leads
+    /// until that changes. By default a hand-over, a release or a drain that would do so is refused.
     pub fn even_without_failover(self) -> Self {
         Self { allows_no_failover: true, ..self }
     }

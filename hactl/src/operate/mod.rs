@@ -28,9 +28,11 @@ mod watch;
 mod work_set;
 mod worker;
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use ha::Coordinator;
+use ha::inspect::Inspector;
 use serde_json::json;
 
 use crate::daemon::Exit;
@@ -162,9 +164,22 @@ impl Command {
 struct Operator {
     settings: Settings,
     node: Coordinator,
+    /// The other store of the elections that use two, if the command names it.
+    second_store: OnceLock<Coordinator>,
 }
 
 impl Operator {
+    fn new(settings: Settings, node: Coordinator) -> Self {
+        Self { settings, node, second_store: OnceLock::new() }
+    }
+
+    fn inspect(&self) -> Inspector {
+        match self.second_store.get() {
+            Some(second) => self.node.inspect().with_second_store(&second.inspect()),
+            None => self.node.inspect(),
+        }
+    }
+
     async fn look(settings: Settings, work: impl AsyncFnOnce(&Self) -> Result<()>) -> Result<()> {
         Self::session(settings, Role::Observer, work).await
     }
@@ -190,7 +205,8 @@ impl Operator {
         role: Role,
         work: impl AsyncFnOnce(&Self) -> Result<()>,
     ) -> Result<()> {
-        let operator = Self { node: settings.connect(&role).await?, settings };
+        let node = settings.connect(&role).await?;
+        let operator = Self::new(settings, node);
         let done = Box::pin(work(&operator)).await;
         settings::leave(&operator.node).await;
         done

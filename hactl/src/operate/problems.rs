@@ -16,7 +16,7 @@ pub(super) enum Threshold {
 }
 
 pub(super) async fn read(operator: &Operator) -> Result<Report<Problems>> {
-    operator.at_length(operator.node.inspect().problems(), Cause::Unreachable).await
+    operator.at_length(operator.inspect().problems(), Cause::Unreachable).await
 }
 
 pub(super) fn table(problems: &[Problem], now: Timestamp) -> Table {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
+use std::path::PathBuf;
 
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, TypedValueParser};
@@ -20,6 +21,7 @@ use super::{Operator, is_of, work_set};
 use crate::capture::without_colours;
 use crate::failure::{Cause, Failure, Result};
 use crate::output::{self, NONE, Table, or_none};
+use crate::second_store::SecondStore;
 use crate::settings;
 
 /// How many objects are inspected concurrently.
@@ -36,6 +38,12 @@ pub(crate) struct Options {
     /// Shows only the problems, and exits with 1 if one is at least this severe
     #[arg(long, value_name = "SEVERITY", ignore_case = true, num_args = 0..=1, require_equals = true, default_missing_value = "warning")]
     check: Option<Threshold>,
+    /// Also reads this store, for the elections that use two
+    #[arg(long, value_name = "URL")]
+    second_url: Option<String>,
+    /// A file with the password of the user in --second-url
+    #[arg(long, requires = "second_url", value_name = "FILE")]
+    second_password_file: Option<PathBuf>,
 }
 
 impl Options {
@@ -190,7 +198,23 @@ async fn check(operator: &Operator, options: &Options, threshold: Threshold) -> 
     problems::check(operator, &found, is_deserted, threshold)
 }
 
+/// One store of a pair may be away, and the other one then still has to answer.
+async fn connect_to_second_store(operator: &Operator, options: &Options) -> Result<()> {
+    let Some(url) = &options.second_url else { return Ok(()) };
+    let settings =
+        SecondStore::parse(url, options.second_password_file.clone())?.settings(&operator.settings)?;
+    match settings.connect(&settings::Role::Observer).await {
+        Ok(node) => drop(operator.second_store.set(node)),
+        Err(failure) if failure.cause == Cause::Unreachable => {
+            tracing::warn!("showing only the first store, since the second one is away: {failure}");
+        }
+        Err(failure) => return Err(failure.at("the second store")),
+    }
+    Ok(())
+}
+
 pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
+    connect_to_second_store(operator, options).await?;
     if operator.node.capabilities().expiry_needs_session {
         tracing::warn!("on this store, a dead node stays listed until another node has run for one ttl");
     }
@@ -237,7 +261,7 @@ fn leave_out_shown_nodes(sections: &mut [Section]) {
 }
 
 async fn section(operator: &Operator, topic: Topic, name: Option<&str>) -> Result<Section> {
-    let inspect = operator.node.inspect();
+    let inspect = operator.inspect();
     match topic {
         Topic::Elections => gather(operator, name, async |it| inspect.election(it).await).await,
         Topic::Locks => gather(operator, name, async |it| inspect.lock(it).await).await,

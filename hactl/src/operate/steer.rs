@@ -94,7 +94,7 @@ pub(crate) enum Command {
 
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(crate) struct Confirmation {
-    /// Also ends a term on two stores while one is away; no node leads until it is back
+    /// Also ends a term on two stores that no standby can take; no node leads until one has both
     #[arg(long)]
     without_failover: bool,
 }

@@ -17,6 +17,7 @@ crate::scenarios! {
     a_leader_outlasts_each_store_being_down on ETCD,
     no_terms_overlap_in_rounds_of_cuts_kills_and_freezes on ETCD,
     a_crash_is_reported_to_both_stores on ETCD,
+    status_reads_both_stores_and_a_drain_needs_a_standby on FILE,
     a_node_with_a_wrong_second_store_is_a_problem on FILE,
     a_service_is_converted_and_back on FILE,
     a_move_of_one_store_keeps_the_pair on FILE,
@@ -187,6 +188,22 @@ fn a_crash_is_reported_to_both_stores(site: &Site) {
     for url in [&site.url, &postgres.url()] {
         site.wait("the report", || site.ok(&format!("hactl --url {url} crashes list")).contains("a/e"));
     }
+}
+
+fn status_reads_both_stores_and_a_drain_needs_a_standby(site: &Site) {
+    let second = format!("--second-url {}", second_file(site));
+    let mut leader = site.candidate("a", &second);
+    site.wait_for_start(0);
+    wait_until_whole(site, &site.url);
+    site.ok(&format!("hactl status --check {second}"));
+    site.fails("hactl drain a", 1, "no standby that could take over");
+    site.fails("hactl status --second-url memory:", 2, "no other process sees");
+
+    leader.signal(Signal::KILL);
+    site.wait("the leader has left both stores", || {
+        let shown = text(&site.run(&format!("hactl status --check=critical {second}")).stdout);
+        shown.contains("has no leader: a/e has vanished")
+    });
 }
 
 fn a_node_with_a_wrong_second_store_is_a_problem(site: &Site) {

@@ -29,6 +29,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::session::commands::Successor;
 use crate::session::{Grant, Lifetime, LossReason, Shared, span};
+use crate::spi::Scope;
 use crate::sync::lock;
 use crate::token::Token;
 use recorder::Recorder;
@@ -81,6 +82,12 @@ pub(super) fn engine(stores: [&Arc<Shared>; 2], name: &Name) -> Result<Arc<Engin
     };
     if Arc::ptr_eq(first, second) {
         return refuse("both are the same coordinator; connect another one to the second store");
+    }
+    let is_private = stores.map(|store| store.capabilities().scope == Scope::Threads);
+    if is_private[0] != is_private[1] {
+        return refuse(
+            "one is in the memory of this process, where no other node sees it; use two shared stores",
+        );
     }
     let node = &first.identity().node;
     let other = &second.identity().node;

@@ -1,8 +1,11 @@
-//! Keeps the persistent records of an election on two stores up to date in one of them.
+//! Keeps the records of an election on two stores up to date in one of them.
 //!
 //! The machine watches them, and commits whatever differs from its [`Goal`]. So one path records a term,
 //! announces it, ends it, and restores it after a rollback. Each write replaces the tenure by its stamp, and
 //! never one with a token that is as large. So a late write cannot undo that of a successor.
+//!
+//! The fence entry belongs to the session. So one that a rollback has revived ends with that session, or is
+//! deleted by its process.
 
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
@@ -20,7 +23,7 @@ use crate::error::Error;
 use crate::names::{Collection, Key, Name};
 use crate::session::Lifetime;
 use crate::session::commands::{Commands, Restraint, Successor};
-use crate::spi::{Entry, Outcome, Revision, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::spi::{Entry, Naming, Outcome, Revision, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::time::Instant;
 use crate::view::View;
 
@@ -109,6 +112,8 @@ pub(in crate::election) struct Recorder {
     /// The revision of the latest commit. An older view does not show it yet.
     written: Revision,
     is_refusing: bool,
+    /// Whether a rollback may have revived a fence entry of this session.
+    may_have_revived: bool,
     reported: Option<Report>,
 }
 
@@ -147,6 +152,7 @@ impl Machine for Recorder {
                 // The watches send snapshots of the new generation. This machine has no grant to check.
                 self.watches.iter_mut().flatten().for_each(|watch| watch.view.reset());
                 self.forget_commits();
+                self.may_have_revived = !planted(Bug::RevivedFenceStays);
                 out.push(Output::Reconciled);
             }
             Input::SessionDown => {
@@ -157,6 +163,7 @@ impl Machine for Recorder {
             Input::SessionUp { .. } | Input::Listed { .. } | Input::Tick | Input::Closing => {}
         }
         self.session.expire_timers(context.now);
+        self.delete_revived_fences(out);
         self.update_watches(out);
         self.send_commit(out);
         self.report(out);
@@ -189,6 +196,7 @@ impl Recorder {
             stored: None,
             written: Revision::default(),
             is_refusing: false,
+            may_have_revived: false,
             reported: None,
         }
     }
@@ -227,7 +235,7 @@ impl Recorder {
     }
 
     fn update_watches(&mut self, out: &mut Outputs) {
-        let are_wanted = self.goal.is_some() && !self.session.is_down();
+        let are_wanted = (self.goal.is_some() || self.may_have_revived) && !self.session.is_down();
         if are_wanted == self.watches.is_some() {
             return;
         }
@@ -248,6 +256,23 @@ impl Recorder {
         let watches = self.watches.as_ref()?;
         let are_live = watches.iter().all(|watch| watch.view.is_known() && !watch.is_interrupted);
         are_live.then(|| watches.each_ref().map(|watch| &watch.view))
+    }
+
+    /// Deletes the fence entries of this session whose terms have ended.
+    fn delete_revived_fences(&mut self, out: &mut Outputs) {
+        if !self.may_have_revived || !self.pending.is_empty() || self.session.is_backing_off() {
+            return;
+        }
+        let Some(views) = self.views() else { return };
+        let tenure = self.goal.as_ref().and_then(|goal| goal.tenure.as_ref());
+        let ongoing = tenure.filter(|tenure| tenure.ending.is_none()).and_then(|it| it.paired.as_ref());
+        let wanted = ongoing.map(|term| self.fence_key(term));
+        let is_revived = |entry: &&Entry| self.session.owns(entry) && Some(entry.key()) != wanted.as_ref();
+        let revived = views[FENCE].entries().find(is_revived).map(|entry| entry.stamp().clone());
+        match revived {
+            Some(revived) => self.pending.commit(None, Txn::new().delete(revived), out),
+            None => self.may_have_revived = false,
+        }
     }
 
     fn send_commit(&mut self, out: &mut Outputs) {
@@ -327,8 +352,9 @@ impl Recorder {
             }
         }
         match new {
-            Some(new) if fences.get(&new).is_none() => txn.create(new, Bytes::new()),
-            Some(new) => txn.present(new),
+            Some(new) if fences.get(&new).is_some() => txn.present(new),
+            Some(new) if planted(Bug::FenceOutlivesSession) => txn.create(new, Bytes::new()),
+            Some(new) => txn.create_owned(new, Bytes::new(), Naming::Reusable),
             None => txn,
         }
     }

@@ -8,6 +8,7 @@
 //! leader of any other term would hold one of them then. All else here concerns progress.
 
 mod stall;
+mod standbys;
 mod term;
 
 use std::collections::VecDeque;
@@ -27,6 +28,7 @@ use crate::session::{Grant, Heartbeats, LossReason};
 use crate::time::Instant;
 use crate::token::Token;
 use stall::Trouble;
+use standbys::Standbys;
 use term::Phase;
 
 /// The least time that a standby has to get from one half to a term. It then pauses for as long.
@@ -139,6 +141,7 @@ pub(in crate::election) struct State {
     /// Until when it lets other standbys try.
     paused_until: Option<Instant>,
     trouble: Trouble,
+    standbys: Standbys,
 }
 
 struct Waiter {
@@ -227,7 +230,7 @@ impl Machine for State {
     fn next_wake(&self) -> Option<Instant> {
         let refusals = self.stores.iter().map(|store| store.refused_until);
         let timers = [self.give_up_at, self.paused_until, self.phase.next_wake(), self.trouble.next_wake()];
-        timers.into_iter().chain(refusals).flatten().min()
+        timers.into_iter().chain([self.standbys.next_wake()]).chain(refusals).flatten().min()
     }
 
     fn is_idle(&self) -> bool {
@@ -255,6 +258,7 @@ impl State {
             give_up_at: None,
             paused_until: None,
             trouble: Trouble::default(),
+            standbys: Standbys::default(),
         }
     }
 
@@ -360,11 +364,18 @@ impl State {
         self.check_markers(out);
         self.check_attempt(context, out);
         self.advance_resignation(now, out);
+        self.review_standbys(now);
         for side in 0..2 {
             self.update_half(side, out);
             self.update_recorder(side, out);
         }
         self.check_trouble(now, out);
+    }
+
+    fn review_standbys(&mut self, now: Instant) {
+        let [first, second] = &self.stores;
+        let sights = first.sight().zip(second.sight()).map(<[&Sight; 2]>::from);
+        self.standbys.review(sights.filter(|_| matches!(self.phase, Phase::Leading(_))), now);
     }
 
     fn check_markers(&mut self, out: &mut Outputs) {
@@ -523,8 +534,7 @@ impl State {
                 Goal::default()
             }
             Phase::Leading(term) | Phase::Ending(term) => {
-                let has_both = self.stores.iter().all(Store::is_held_firmly);
-                Goal { marker, tenure: Some(term.announced(store.grant(), has_both)), half: None }
+                Goal { marker, tenure: Some(self.announced(term, side)), half: None }
             }
             Phase::Resigning(resignation) => {
                 Goal { marker, tenure: Some(resignation.term.tenure.clone()), half: None }

@@ -56,7 +56,7 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
     match connect(&mut settings).await {
         Ok(node) => {
             let ttl = wanted.min(node.granted_ttl().unwrap_or(wanted));
-            let operator = Operator { settings, node };
+            let operator = Operator::new(settings, node);
             examine(&operator, &options, ttl, &mut findings).await;
             kept = guarantees(&operator, is_verified).await;
             settings::leave(&operator.node).await;

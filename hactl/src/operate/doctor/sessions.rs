@@ -39,7 +39,7 @@ struct Trial {
 }
 
 impl Trial {
-    fn new(Operator { settings, node }: &Operator) -> Result<Self> {
+    fn new(Operator { settings, node, .. }: &Operator) -> Result<Self> {
         let (_, url) = settings.config.clone().into_builder()?;
         let name = Name::parse(&format!("doctor-{:016x}", node.runtime().random()))?;
         let request = SessionRequest::observer(Name::parse(node.namespace())?, name, node.runtime());

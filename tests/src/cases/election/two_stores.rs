@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ha_core::election::{Election, Leadership, Observation, Predecessor, TermEnd};
-use ha_core::inspect::{Cause, ElectionInfo};
+use ha_core::inspect::{Cause, ElectionInfo, Inspector};
 use ha_core::memory::MemoryBackend;
-use ha_core::spi::Txn;
+use ha_core::spi::{Scope, Txn};
 use ha_core::steer::Answer;
-use ha_core::{Coordinator, ErrorKind, Event, Fence, Heartbeat, LossReason, probe};
+use ha_core::{Coordinator, CoordinatorBuilder, ErrorKind, Event, Fence, Heartbeat, LossReason, probe};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
@@ -16,6 +16,7 @@ use crate::cases::common::{COLLECTIONS, CUT, DELETE};
 use crate::faults::Fault;
 use crate::fixtures::{Context, name};
 use crate::verbs::refused;
+use crate::wrap::with_capabilities;
 use crate::{InTime, timed_out};
 
 crate::case::cases! {
@@ -24,17 +25,22 @@ crate::case::cases! {
     a_failover_waits_for_both_stores { guarantee: "G403", needs: [CUT] }
     a_standby_leaves_the_lost_half_to_the_leader { guarantee: "G403", needs: [CUT] }
     a_hung_leader_gives_up_both_halves { guarantee: "G403" }
+    a_missed_heartbeat_of_a_coordinator_without_a_session_ends_the_term { guarantee: "G403" }
     a_shutdown_hands_over_once_the_handler_has_ended { guarantee: "G403" }
     tokens_grow_and_the_old_fence_fails_in_both_stores { guarantee: "G404" }
     a_store_that_comes_back_empty_gets_the_marker_and_the_fence_again { guarantee: "G404" }
+    a_fence_that_a_rollback_revives_ends_without_the_leader { guarantee: "G404" }
     a_transfer_through_either_store_ends_the_term_first { guarantee: "G405" }
     a_drain_through_either_store_releases_both_halves { guarantee: "G405", needs: [COLLECTIONS] }
     without_a_store_preemption_waits_and_commands_need_a_confirmation { guarantee: "G405", needs: [COLLECTIONS] }
+    a_term_that_no_standby_can_take_ends_only_with_a_confirmation { guarantee: "G405", needs: [COLLECTIONS] }
+    no_command_is_done_because_the_leader_has_left_its_store { guarantee: "G405" }
     a_process_with_one_store_or_a_third_is_kept_out { guarantee: "G406" }
     an_election_on_one_store_is_converted_and_back { guarantee: "G406" }
     a_leader_restores_a_deleted_marker { guarantee: "G406", needs: [DELETE] }
     two_coordinators_that_are_no_pair_are_refused { guarantee: "G406" }
     health_and_reports_say_that_no_failover_is_possible { guarantee: "G407", needs: [CUT] }
+    a_pair_without_a_leader_is_critical_in_either_store_and_in_both { guarantee: "G407", needs: [CUT] }
 }
 
 const NAME: &str = "database";
@@ -54,7 +60,14 @@ impl<'a> Stores<'a> {
     }
 
     async fn in_memory(&self, node: &str) -> Coordinator {
-        self.cx.builder_on(self.memory.clone(), node).ttl(self.cx.ttl()).connect().await.in_time()
+        self.builder(node).connect().await.in_time()
+    }
+
+    /// The store in memory stands for one that is shared like the first.
+    fn builder(&self, node: &str) -> CoordinatorBuilder {
+        let scope = self.cx.backend().capabilities().scope;
+        let backend = with_capabilities(self.memory.clone(), |it| it.scope = scope);
+        self.cx.builder_on(backend, node).ttl(self.cx.ttl())
     }
 
     async fn node(&self, node: &str) -> Node {
@@ -231,6 +244,28 @@ async fn a_hung_leader_gives_up_both_halves(cx: Context) {
     assert!(next.token() > term.token());
 }
 
+async fn a_missed_heartbeat_of_a_coordinator_without_a_session_ends_the_term(cx: Context) {
+    let stores = Stores::new(&cx);
+    let heartbeat = Heartbeat::new(cx.ttl()).unwrap();
+    let feeder = tokio::spawn({
+        let heartbeat = heartbeat.clone();
+        async move {
+            loop {
+                heartbeat.feed();
+                sleep(Duration::from_millis(50)).await;
+            }
+        }
+    });
+    let watched = stores.builder("a").heartbeat(heartbeat.clone()).connect().await.in_time();
+    let leader = Node([cx.node("a").await, watched]);
+    let term = stores.lead(&leader.election()).await;
+    stores.cut(1, "a").await;
+    cx.until("the session ends", 20, async || leader.0[1].health().session.is_none()).await;
+    assert_goes_on(&term);
+    feeder.abort();
+    assert_eq!(cx.within("the term ends", 20, term.lost()).await, LossReason::Unhealthy);
+}
+
 async fn a_shutdown_hands_over_once_the_handler_has_ended(cx: Context) {
     let stores = Stores::new(&cx);
     let (leader, standby) = (stores.node("a").await, stores.node("b").await);
@@ -300,6 +335,39 @@ async fn a_store_that_comes_back_empty_gets_the_marker_and_the_fence_again(cx: C
     let token = term.token();
     term.resign().await.unwrap();
     assert!(stores.lead(&stores.node("b").await.election()).await.token() > token);
+}
+
+async fn a_fence_that_a_rollback_revives_ends_without_the_leader(cx: Context) {
+    let stores = Stores::new(&cx);
+    let operator = stores.in_memory("operator").await;
+    let mut earlier = None;
+    for (old, new, is_alive) in [("a", "b", true), ("c", "d", false)] {
+        let (deposed, leader) = (stores.node(old).await, stores.node(new).await);
+        let election = deposed.election();
+        drop(earlier.take());
+        let term = stores.lead(&election).await;
+        stores.until_whole(&deposed, 0).await;
+        let fence = term.to_fence().to_string();
+        stores.memory.faults().record();
+        term.resign().await.unwrap();
+        let term = stores.lead(&leader.election()).await;
+        assert!(!passes(&operator, &fence).await);
+
+        stores.cut(1, new).await;
+        stores.cut(1, old).await;
+        let mut is_revived = false;
+        while !is_revived {
+            assert_eq!(stores.memory.faults().forget(cx.namespace().as_str(), 1, Duration::ZERO), 1);
+            is_revived = passes(&operator, &fence).await;
+        }
+        if is_alive {
+            stores.heal(1, old).await;
+        }
+        cx.until("the fence fails again", 40, async || !passes(&operator, &fence).await).await;
+        stores.heal(1, new).await;
+        stores.until_whole(&leader, 0).await;
+        earlier = Some((term, leader));
+    }
 }
 
 async fn a_transfer_through_either_store_ends_the_term_first(cx: Context) {
@@ -389,6 +457,59 @@ async fn without_a_store_preemption_waits_and_commands_need_a_confirmation(cx: C
     cx.until("the lack of a leader is critical", 40, is_critical).await;
 }
 
+async fn a_term_that_no_standby_can_take_ends_only_with_a_confirmation(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (leader, standby) = (stores.node("a").await, stores.node("b").await);
+    let term = stores.lead(&leader.election()).await;
+    stores.until_whole(&leader, 0).await;
+    let is_refused = |answer| matches!(answer, Answer::Refused(why) if why.contains("no standby"));
+    assert!(is_refused(leader.0[0].steer().drain("a").await.in_time()));
+
+    let _waiting = campaign(standby.election());
+    stores.until_whole(&leader, 1).await;
+    stores.cut(1, "b").await;
+    for store in &leader.0 {
+        let names_it = async || {
+            let problems = store.inspect().election(NAME).await.in_time().problems;
+            problems.iter().any(|it| it.cause == Cause::NoFailover && it.message.ends_with("lack a store: b"))
+        };
+        cx.until("each store names the standby", 40, names_it).await;
+    }
+    let steering = leader.0[0].steer();
+    let let_go = steering.let_go(ha_core::inspect::Kind::Election, NAME, term.token()).await;
+    for answer in [steering.hand_over(NAME, Some("b")).await, steering.drain("a").await, let_go] {
+        assert!(is_refused(answer.in_time()));
+    }
+    assert!(term.is_valid());
+
+    let confirmed = steering.even_without_failover();
+    let (answer, ()) = tokio::join!(confirmed.drain("a"), async {
+        term.lost().await;
+        drop(term);
+    });
+    assert_eq!(answer.in_time(), Answer::Done);
+}
+
+async fn no_command_is_done_because_the_leader_has_left_its_store(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (leader, standby) = (stores.node("a").await, stores.node("b").await);
+    let term = stores.lead(&leader.election()).await;
+    let _waiting = campaign(standby.election());
+    stores.until_whole(&standby, 1).await;
+    stores.cut(1, "a").await;
+    let steering = standby.0[1].steer().even_without_failover().timeout(cx.ttl() * 3);
+    let let_go = steering.let_go(ha_core::inspect::Kind::Election, NAME, term.token());
+    let (drain, let_go) = tokio::join!(steering.drain("a"), let_go);
+    for answer in [drain.in_time(), let_go.in_time()] {
+        assert!(matches!(&answer, Answer::Unknown(why) if why.contains("may lead")), "{answer:?}");
+    }
+    assert_eq!(steering.undrain("a").await.in_time(), Answer::Done);
+    for answer in [steering.drain("a").await.in_time(), steering.hand_over(NAME, None).await.in_time()] {
+        assert!(matches!(&answer, Answer::Refused(why) if why.contains("through the other")), "{answer:?}");
+    }
+    assert_goes_on(&term);
+}
+
 async fn a_process_with_one_store_or_a_third_is_kept_out(cx: Context) {
     let stores = Stores::new(&cx);
     let first = stores.node("a").await;
@@ -454,6 +575,13 @@ async fn two_coordinators_that_are_no_pair_are_refused(cx: Context) {
     let other = Stores::new(&cx).in_memory("b").await;
     let error = refused(node.election_on_two_stores(NAME, &other), ErrorKind::InvalidInput);
     assert!(error.to_string().contains("with one node name"), "{error}");
+
+    let is_shared = cx.backend().capabilities().scope > Scope::Threads;
+    let scope = if is_shared { Scope::Threads } else { Scope::Hosts };
+    let unlike = with_capabilities(Arc::new(MemoryBackend::new()), |it| it.scope = scope);
+    let unlike = cx.builder_on(unlike, "a").connect().await.in_time();
+    let error = refused(node.election_on_two_stores(NAME, &unlike), ErrorKind::InvalidInput);
+    assert!(error.to_string().contains("no other node sees it"), "{error}");
 }
 
 async fn health_and_reports_say_that_no_failover_is_possible(cx: Context) {
@@ -477,4 +605,31 @@ async fn health_and_reports_say_that_no_failover_is_possible(cx: Context) {
 
     stores.heal(0, "a").await;
     cx.until("all is well", 40, async || causes().await.is_empty() && !leader.has_stall("no-failover")).await;
+}
+
+async fn a_pair_without_a_leader_is_critical_in_either_store_and_in_both(cx: Context) {
+    let stores = Stores::new(&cx);
+    let (leader, standby) = (stores.mortal_node("a").await, stores.node("b").await);
+    let term = stores.lead(&leader.election()).await;
+    let _waiting = campaign(standby.election());
+    stores.until_whole(&standby, 1).await;
+    let operator = stores.in_memory("operator").await;
+    let both = operator.inspect().with_second_store(&standby.0[0].inspect());
+    let has = async |inspector: &Inspector, cause| {
+        inspector.election(NAME).await.in_time().problems.iter().any(|problem| problem.cause == cause)
+    };
+
+    stores.cut(1, "a").await;
+    stores.cut(1, "b").await;
+    cx.until("it has left", 20, async || info(&operator).await.is_some_and(|it| it.leader.is_none())).await;
+    cx.until("it lacks a store", 20, async || has(&both, Cause::NoFailover).await).await;
+    let shown = both.election(NAME).await.in_time().found.unwrap().leader;
+    assert_goes_on(&term);
+    assert_eq!(shown.map(|it| it.token), Some(term.token()));
+    assert!(!has(&both, Cause::NoLeader).await);
+
+    stores.cut(0, "a").await;
+    for inspector in [standby.0[0].inspect(), both] {
+        cx.until("it is critical", 40, async || has(&inspector, Cause::NoLeader).await).await;
+    }
 }

@@ -7,7 +7,7 @@ use super::{Delivery, Half, Outputs, State, Store, Waiter};
 use crate::defects::{Bug, planted};
 use crate::election::pair::Side;
 use crate::election::pair::recorder::{Rival, Sight};
-use crate::election::record::{Ending, PairedTerm, Predecessor, TenureRecord, TermEnd};
+use crate::election::record::{Ending, Lacking, PairedTerm, Predecessor, TenureRecord, TermEnd};
 use crate::election::state::{Candidacy, Elected, PREEMPT_AFTER, TRANSFER, Vacancy};
 use crate::engine::{Context, Output};
 use crate::error::{Error, ErrorKind};
@@ -77,13 +77,6 @@ impl Phase {
 }
 
 impl Term {
-    /// The tenure for a store in which this leader holds `half`.
-    pub(super) fn announced(&self, half: Option<&Grant>, has_both: bool) -> TenureRecord {
-        let half = half.and_then(Grant::stamp).map(|stamp| stamp.created().as_u64());
-        let paired = self.tenure.paired.clone().map(|term| PairedTerm { half, has_both, ..term });
-        TenureRecord { paired, ..self.tenure.clone() }
-    }
-
     /// Whether `sight` shows another term whose token is not smaller.
     fn is_overtaken_in(&self, sight: &Sight) -> bool {
         let stored = sight.tenure.as_ref().and_then(|tenure| tenure.paired.as_ref());
@@ -137,6 +130,8 @@ impl State {
             note: candidacy.note.to_text(),
             half: None,
             has_both: true,
+            lacks_other: false,
+            lacking: Lacking::default(),
         };
         let tenure = TenureRecord {
             node: self.node.to_string(),
@@ -165,6 +160,18 @@ impl State {
         self.phase = Phase::Leading(term);
         self.give_up_at = None;
         out.push(Output::Deliver(Delivery::Begun { elected, token, halves: [first, second] }));
+    }
+
+    /// The tenure of an ongoing `term` for the store `side`.
+    pub(super) fn announced(&self, term: &Term, side: Side) -> TenureRecord {
+        let paired = term.tenure.paired.clone().map(|paired| PairedTerm {
+            half: self.stores[side].grant().and_then(Grant::stamp).map(|stamp| stamp.created().as_u64()),
+            has_both: self.stores.iter().all(Store::is_held_firmly),
+            lacks_other: self.stores[1 - side].grant().is_none(),
+            lacking: self.standbys.lacking.clone(),
+            ..paired
+        });
+        TenureRecord { paired, ..term.tenure.clone() }
     }
 
     /// Gives up a term that has reached no caller.

@@ -28,7 +28,7 @@ const OPERATOR: usize = 90;
 const GUEST: usize = 91;
 
 /// An outcome that ends the run.
-type Violation = String;
+pub(super) type Violation = String;
 
 impl Pair {
     pub(super) fn run(self: &Arc<Self>, cluster: &Arc<Cluster>) {
@@ -44,9 +44,9 @@ impl Pair {
     }
 }
 
-struct Director {
-    pair: Arc<Pair>,
-    cluster: Arc<Cluster>,
+pub(super) struct Director {
+    pub(super) pair: Arc<Pair>,
+    pub(super) cluster: Arc<Cluster>,
 }
 
 impl Director {
@@ -61,6 +61,11 @@ impl Director {
         self.keep_out_strangers().await?;
         for _ in 0..2 {
             self.outage(&operators).await?;
+        }
+        match self.below(3) {
+            0 => self.revive_a_fence(&operators).await?,
+            1 => self.cut_off_standbys(&operators).await?,
+            _ => {}
         }
 
         self.pair.is_restless.store(true, Ordering::Relaxed);
@@ -83,15 +88,15 @@ impl Director {
         self.until_well(&operators).await.map(drop)
     }
 
-    fn ttl(&self) -> Duration {
+    pub(super) fn ttl(&self) -> Duration {
         self.cluster.plan.ttl
     }
 
-    fn below(&self, limit: usize) -> usize {
+    pub(super) fn below(&self, limit: usize) -> usize {
         self.cluster.below(limit as u64) as usize
     }
 
-    async fn sleep(&self, span: Duration) {
+    pub(super) async fn sleep(&self, span: Duration) {
         self.cluster.world.sleep(span).await;
     }
 
@@ -99,11 +104,11 @@ impl Director {
         node.connect_to(&self.pair, store).await
     }
 
-    fn nodes(&self) -> Vec<Node> {
+    pub(super) fn nodes(&self) -> Vec<Node> {
         lock(&self.pair.nodes).values().cloned().collect()
     }
 
-    fn heal(&self) {
+    pub(super) fn heal(&self) {
         let alive = self.nodes().into_iter().filter(|node| !self.cluster.has_crashed(&node.process));
         alive.flat_map(|node| node.own.links).for_each(|link| link.heal());
     }
@@ -123,7 +128,7 @@ impl Director {
     }
 
     /// Waits until a leader has all that B6 lists, and returns its term.
-    async fn until_well(&self, operators: &[Coordinator; 2]) -> Result<Term, Violation> {
+    pub(super) async fn until_well(&self, operators: &[Coordinator; 2]) -> Result<Term, Violation> {
         let deadline = self.cluster.world.now() + nanos(self.ttl() * 4 + Duration::from_secs(10));
         loop {
             self.sleep(Duration::from_millis(500)).await;
@@ -196,6 +201,7 @@ impl Director {
         };
         has_lasted("in")?;
         self.check_reports(&term, &operators[1 - away]).await?;
+        self.look_through_lost_store(&term, operators, away).await?;
         self.cluster.world.crash(rival.process.node);
         self.sleep(self.ttl() * 2).await;
         match self.below(4) {
@@ -290,7 +296,7 @@ impl Director {
         });
     }
 
-    fn note_loss(&self, store: usize) {
+    pub(super) fn note_loss(&self, store: usize) {
         let mut referee = self.pair.referee();
         referee.rollbacks[store] += 1;
         if !referee.rollbacks.contains(&0) {

@@ -4,6 +4,7 @@
 
 mod director;
 mod referee;
+mod scenes;
 
 use crate::sim::options::Options;
 use crate::sim::rules::Scope;
@@ -48,6 +49,12 @@ rules! {
     B7 OBSERVERS_SHOW_LEADERS: Always,
     /// A process that names one store, or pairs it with a third, never leads.
     B8 STRANGERS_DO_NOT_LEAD: Always,
+    /// A fence that a rollback has revived ends with its session, also where no leader gets to it.
+    B9 REVIVED_FENCES_END: Always,
+    /// No drain is done while its node leads, and none ends a term that no standby can take.
+    B10 COMMANDS_TELL_THE_TRUTH: Always,
+    /// A report on both stores shows a leader that has only one, and is critical without a leader.
+    B11 BOTH_STORES_SHOW_THE_TERM: Always,
 }
 
 const NAME: &str = "database";

@@ -4,7 +4,7 @@ use super::{FENCES_CHANGE_TOGETHER, OBSERVERS_SHOW_LEADERS, ONE_STORE_KEEPS_TOKE
 use std::collections::BTreeSet;
 
 use futures_util::FutureExt;
-use ha_core::spi::{Guard, Txn};
+use ha_core::spi::{Entry, Guard, Txn};
 use ha_core::{Grant, Token};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -56,7 +56,8 @@ impl Pair {
             report(format!("{ONE_STORE_KEEPS_TOKENS}: the token {token} follows {latest}"));
         }
         for store in (0..2).filter(|store| rollbacks[*store] == referee.rollbacks[*store]) {
-            if !self.holds_fence(store, &grant) {
+            // A process that was frozen may have lost a session, and the fence with it.
+            if !self.holds_fence(store, &grant) && self.holds_half(store, node) {
                 report(format!(
                     "{FENCES_CHANGE_TOGETHER}: the term {token} begins before store {store} has recorded it"
                 ));
@@ -79,6 +80,12 @@ impl Pair {
         let holds =
             |guard: &Guard| matches!(guard, Guard::Present(key) if fences.iter().any(|it| it.key() == key));
         grant.fence(Txn::new()).guards().iter().all(holds)
+    }
+
+    fn holds_half(&self, store: usize, node: &Node) -> bool {
+        let own = format!("\"node\":\"{}\"", node.process.name);
+        let is_own = |it: &Entry| String::from_utf8_lossy(it.value()).contains(&own);
+        self.entries(store, "record").iter().any(|it| it.key().name().as_str() == "half" && is_own(it))
     }
 
     /// The term that is valid now.
