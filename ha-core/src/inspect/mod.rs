@@ -23,6 +23,8 @@ pub use crate::group::report::GroupInfo;
 pub use crate::job::report::JobInfo;
 pub use crate::lock::report::{LockInfo, LockKind, QueueEntry, Share};
 pub use crate::partition::report::{Assignment, NamesInfo, PartitionsInfo};
+pub use crate::rate::report::RateLimitInfo;
+pub use crate::registry::report::{Publisher, RegistryEntry, RegistryInfo};
 pub use crate::report::{
     AsOf, Cause, EntryInfo, Holder, Paged, Problem, ProcessInfo, Report, Severity, TaskInfo, TaskState,
 };
@@ -48,7 +50,7 @@ use crate::runtime::Feed;
 use crate::session::Shared;
 use crate::spi::{CollectionPage, Order, Page};
 use crate::work_set::DeadLetterFilter;
-use crate::{election, group, job, lock, partition, slots, work_set};
+use crate::{election, group, job, lock, partition, rate, registry, slots, work_set};
 use rules::Judged;
 
 /// Shows every election, lock, group, work-set and node of a namespace, and each in detail.
@@ -214,7 +216,30 @@ impl Inspector {
         judged(&reading, &name, found).await
     }
 
-    /// The processes named `name` or `<name>/…`, and all that they hold or wait for.
+    /// The entries of a registry, by node. It reads their values too.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn registry(&self, name: &str) -> Result<Report<Option<RegistryInfo>>, Error> {
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("registry", name)?;
+        let found = registry::report::read(&reading, &name).await?;
+        reading.report_on(Kind::Registry, &name, found).await
+    }
+
+    /// The uses of a rate limit, as its latest caller has counted them. It exists from its first use
+    /// until it is [reset](crate::rate::RateLimit::reset).
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn rate_limit(&self, name: &str) -> Result<Report<Option<RateLimitInfo>>, Error> {
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("rate limit", name)?;
+        let found = rate::report::read(&reading, &name).await?;
+        reading.report_on(Kind::RateLimit, &name, found).await
+    }
+
+    /// The processes named `name` or `<name>/…`, and all that they hold, wait for or publish.
     ///
     /// The store has no index by node, so this reads every recipe of the namespace. Like
     /// [`names`](Self::names), it needs a backend that lists collections.

@@ -10,7 +10,7 @@ use crate::report::{ProcessInfo, Reading, each};
 use crate::session::Kind;
 use crate::session::commands::covers;
 use crate::token::Token;
-use crate::{election, lock, partition, slots, work_set};
+use crate::{election, lock, partition, registry, slots, work_set};
 
 /// A node, together with all nodes named `<node>/…`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -60,6 +60,8 @@ pub enum Role {
     Owns(Vec<u32>),
     /// It has claimed the item of this id.
     Claims(String),
+    /// It has entries with these keys in the registry.
+    Publishes(Vec<String>),
 }
 
 /// Selects the nodes that a report is about.
@@ -73,8 +75,16 @@ pub(super) async fn read(reading: &Reading, name: &Name) -> Result<Option<NodeIn
     if processes.is_empty() && !drained {
         return Ok(None);
     }
-    let kinds =
-        [Kind::Election, Kind::Lock, Kind::Group, Kind::Partitions, Kind::WorkSet, Kind::Slots, Kind::Job];
+    let kinds = [
+        Kind::Election,
+        Kind::Lock,
+        Kind::Group,
+        Kind::Partitions,
+        Kind::WorkSet,
+        Kind::Slots,
+        Kind::Job,
+        Kind::Registry,
+    ];
     let holdings = holdings(reading, &kinds, &is_meant).await?;
     Ok(Some(NodeInfo { processes, drained, holdings }))
 }
@@ -158,7 +168,14 @@ async fn roles(
             let Some(info) = slots::report::read(reading, name).await? else { return Ok(roles) };
             roles.extend(info.holders.into_iter().map(|(slot, it)| (it.node, Role::Slot(slot, it.token))));
         }
-        Kind::Collection | Kind::Node => {}
+        Kind::Registry => {
+            let Some(info) = registry::report::read(reading, name).await? else { return Ok(roles) };
+            for publisher in info.publishers {
+                let keys = publisher.entries.into_iter().map(|entry| entry.key).collect();
+                roles.push((publisher.node, Role::Publishes(keys)));
+            }
+        }
+        Kind::RateLimit | Kind::Collection | Kind::Node => {}
     }
     Ok(roles)
 }

@@ -207,7 +207,7 @@ async fn of_thing(reading: &Reading, kind: Kind, name: &Name) -> Result<Vec<Prob
             Kind::Group => {
                 judge(reading, name, group::report::read(reading, kind.segment(), name).await?.as_ref())
             }
-            Kind::Slots | Kind::Collection => Vec::new(),
+            Kind::Slots | Kind::Registry | Kind::RateLimit | Kind::Collection => Vec::new(),
         })
     };
     read.await.or_else(|error| Problem::of_error(kind, name.as_str(), &error).map(|it| vec![it]).ok_or(error))

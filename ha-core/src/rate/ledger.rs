@@ -415,6 +415,15 @@ impl Batch {
 }
 
 impl Uses {
+    pub(super) fn count(&self) -> u64 {
+        self.batches.iter().map(|batch| u64::from(batch.count)).sum()
+    }
+
+    /// The span of the rate under which the latest use began.
+    pub(super) fn latest_span_ms(&self) -> Option<u64> {
+        self.batches.last().map(|batch| batch.span.cast_unsigned() / 1_000)
+    }
+
     /// Adds a batch, and returns its id.
     fn add(&mut self, count: u32, span: i64, begun: i64) -> u64 {
         self.last_id = self.last_id.wrapping_add(1);

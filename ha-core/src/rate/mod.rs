@@ -13,6 +13,7 @@ pub(crate) mod clock;
 mod fuzz_test;
 pub(crate) mod ledger;
 pub(crate) mod moving;
+pub(crate) mod report;
 mod state;
 mod times;
 

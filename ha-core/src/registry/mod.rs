@@ -14,6 +14,7 @@ mod layout;
 mod observer;
 mod pages;
 mod record;
+pub(crate) mod report;
 mod state;
 mod view;
 mod watch;

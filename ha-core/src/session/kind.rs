@@ -25,6 +25,10 @@ pub enum Kind {
     Slots,
     /// A job with a schedule.
     Job,
+    /// A registry.
+    Registry,
+    /// A rate limit. That of a work-set is a part of the work-set.
+    RateLimit,
     /// A collection of the [store](crate::store).
     Collection,
     /// A process that is connected, and is no observer.
@@ -41,6 +45,8 @@ impl Kind {
         Self::WorkSet,
         Self::Slots,
         Self::Job,
+        Self::Registry,
+        Self::RateLimit,
         Self::Collection,
         Self::Node,
     ];
@@ -55,6 +61,8 @@ impl Kind {
             Self::WorkSet => "work",
             Self::Slots => "slot",
             Self::Job => "job",
+            Self::Registry => "registry",
+            Self::RateLimit => "rate",
             Self::Collection => "store",
             Self::Node => "_ha",
         }
@@ -77,6 +85,8 @@ impl fmt::Display for Kind {
             Self::WorkSet => "work-set",
             Self::Slots => "slots",
             Self::Job => "job",
+            Self::Registry => "registry",
+            Self::RateLimit => "rate-limit",
             Self::Collection => "collection",
             Self::Node => "node",
         })

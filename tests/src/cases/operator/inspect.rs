@@ -25,6 +25,8 @@ crate::case::cases! {
     an_election_shows_candidates_in_their_order_and_how_the_last_term_ended { guarantee: "G221" }
     partitions_show_what_is_assigned_and_what_is_being_given_up { guarantee: "G221" }
     items_are_shown_by_state_with_worker_attempt_and_due_time { guarantee: "G221", needs: [COLLECTIONS] }
+    a_registry_shows_the_entries_of_each_node { guarantee: "G220" }
+    a_rate_limit_shows_its_uses_until_it_is_reset { guarantee: "G220" }
     a_shutdown_names_what_it_waits_for { guarantee: "G222" }
     a_fence_as_text_guards_the_writes_of_another_process { guarantee: "G223" }
     a_followed_document_yields_values_and_no_outage { guarantee: "G224", needs: [ENDS_SESSIONS] }
@@ -54,6 +56,8 @@ async fn an_observer_finds_everything_and_all_that_a_node_has(cx: Context) {
     let _claims = work.next(1).await.unwrap();
     let slots = a.slots("slots", 2).unwrap().note("north").unwrap();
     let slot = slots.acquire().await.unwrap();
+    a.registry("registry").unwrap().publish("key", "value").await.unwrap();
+    a.rate_limit("rate-limit", "1/1h".parse().unwrap()).unwrap().acquire().await.unwrap();
     assert_ne!(
         a.store().collection("collection").unwrap().create("entry", "text").await.unwrap(),
         Written::Conflict
@@ -77,6 +81,7 @@ async fn an_observer_finds_everything_and_all_that_a_node_has(cx: Context) {
         Role::Owns(vec![0]),
         Role::Claims("item".into()),
         Role::Slot(0, slot.token()),
+        Role::Publishes(vec!["key".into()]),
     ];
     assert_eq!(roles, expected);
     let entries = inspector.collection("collection", None, 10).await.unwrap().found.items;
@@ -96,9 +101,45 @@ async fn an_unknown_name_is_not_there(cx: Context) {
     assert_eq!(inspector.work_set("x").await.unwrap().found, None);
     assert_eq!(inspector.slots("x").await.unwrap().found, None);
     assert_eq!(inspector.job("x").await.unwrap().found, None);
+    assert_eq!(inspector.registry("x").await.unwrap().found, None);
+    assert_eq!(inspector.rate_limit("x").await.unwrap().found, None);
     assert_eq!(inspector.node("x").await.unwrap().found, None);
     assert_eq!(inspector.process("x").await.unwrap().found, None);
     refused(inspector.lock("").await, ErrorKind::InvalidInput);
+}
+
+async fn a_registry_shows_the_entries_of_each_node(cx: Context) {
+    let a = cx.node("a").await;
+    let b = cx.node("b").await;
+    let operator = cx.operator().await;
+    let inspector = operator.inspect();
+    let of_b = b.registry("services").unwrap();
+    of_b.publish("api", &b"\xff"[..]).await.unwrap();
+    a.registry("services").unwrap().publish_all([("web", "port 80"), ("api", "port 81")]).await.unwrap();
+    let found = inspector.registry("services").await.unwrap().found.unwrap();
+    let expected = serde_json::json!({ "publishers": [
+        { "node": "a", "entries": [
+            { "key": "api", "bytes": 7, "text": "port 81" },
+            { "key": "web", "bytes": 7, "text": "port 80" },
+        ] },
+        { "node": "b", "entries": [{ "key": "api", "bytes": 1, "text": null }] },
+    ] });
+    assert_eq!(serde_json::to_value(found).unwrap(), expected);
+    of_b.withdraw("api").await.unwrap();
+    assert_eq!(inspector.registry("services").await.unwrap().found.unwrap().publishers.len(), 1);
+}
+
+async fn a_rate_limit_shows_its_uses_until_it_is_reset(cx: Context) {
+    let node = cx.node("a").await;
+    let operator = cx.operator().await;
+    let inspector = operator.inspect();
+    let limit = node.rate_limit("mails", "10/1h".parse().unwrap()).unwrap();
+    limit.acquire_many(3).await.unwrap();
+    limit.acquire().await.unwrap();
+    let found = inspector.rate_limit("mails").await.unwrap().found.unwrap();
+    assert_eq!((found.uses, found.window_ms), (4, Some(3_600_000)));
+    limit.reset().await.unwrap();
+    assert_eq!(inspector.rate_limit("mails").await.unwrap().found, None);
 }
 
 async fn a_lock_shows_holders_and_waiters_in_their_order_for_two_requests(cx: Context) {
