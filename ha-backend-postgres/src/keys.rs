@@ -11,14 +11,6 @@ pub(crate) fn recipe(places: &Places, collection: &Collection) -> Vec<u8> {
     places.place(&segments[..segments.len().min(2)])
 }
 
-/// Which part of a work-set `collection` is, such as `ready`.
-pub(crate) fn part_of_work_set(collection: &Collection) -> Option<&str> {
-    match collection.segments() {
-        [kind, _, .., part] if kind.as_str() == "work" => Some(part.as_str()),
-        _ => None,
-    }
-}
-
 impl Decode for Name {
     fn decode(bytes: &[u8]) -> Result<Self, Mismatch> {
         Self::parse(std::str::from_utf8(bytes).map_err(Mismatch::new)?).map_err(Mismatch::new)

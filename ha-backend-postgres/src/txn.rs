@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use ha_core::backend::{Places, take_guards};
+use ha_core::backend::{Places, WorkSetPart, take_guards};
 use ha_core::spi::{Operation, Txn};
 use ha_core::{Error, ErrorKind};
 
-use crate::keys::{part_of_work_set, recipe};
+use crate::keys::recipe;
 use crate::page::Scan;
 use crate::step::Step;
 use crate::take::TakeRequest;
@@ -45,12 +45,13 @@ impl Request {
         };
         let read = txn.reads().iter().map(|read| &read.collection);
         let read: BTreeSet<_> = read.chain(take.iter().map(|take| &take.wanted.ready)).collect();
-        let adds = |operation: &&Operation| match part_of_work_set(operation.key().collection()) {
-            Some("item") => matches!(operation, Operation::Create { .. }),
-            part => part == Some("tail"),
+        let adds = |operation: &&Operation| {
+            let collection = operation.key().collection();
+            WorkSetPart::Tails.is(collection)
+                || (WorkSetPart::Items.is(collection) && matches!(operation, Operation::Create { .. }))
         };
         let added = txn.operations().iter().filter(adds).map(|operation| operation.key().collection());
-        let work_sets = read.iter().copied().filter(|it| part_of_work_set(it).is_some()).chain(added);
+        let work_sets = read.iter().copied().filter(|it| WorkSetPart::is_any(it)).chain(added);
         let work_sets = BTreeSet::from_iter(work_sets).into_iter().map(|it| recipe(places, it)).collect();
         let all: BTreeSet<_> = steps.iter().map(|step| step.key.collection()).chain(read).collect();
         let recipes = all.into_iter().map(|collection| recipe(places, collection)).collect();

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use ha_core::backend::{SessionNumber, WatchBuffer, WatchNotice, WatchSender, watch_channel};
+use ha_core::backend::{SessionNumber, WatchBuffer, WatchNotice, WatchSender, WorkSetPart, watch_channel};
 use ha_core::log;
 use ha_core::runtime::{Backoff, Instant};
 use ha_core::spi::{Change, Collection, Lineage, Name, Revision, WatchStream, WatchTarget};
@@ -24,7 +24,7 @@ use tokio_postgres::types::IsNull;
 
 use crate::call::{Answer, Body};
 use crate::client::Connection;
-use crate::keys::{self, part_of_work_set};
+use crate::keys;
 use crate::page::{Found, Scan, Tag, TaggedEntry};
 use crate::session::{Lane, SessionInner};
 use crate::wire::{Encode, Fields, Mismatch};
@@ -315,7 +315,7 @@ impl Follower {
     fn obey(&mut self, command: Command) {
         match command {
             Command::Open(id, watch) => {
-                if matches!(part_of_work_set(&watch.collection), Some("ready" | "tally")) {
+                if WorkSetPart::Ready.is(&watch.collection) || WorkSetPart::Tallies.is(&watch.collection) {
                     self.work_sets.insert(id, keys::recipe(&self.session.places, &watch.collection));
                 }
                 self.watches.insert(id, watch);

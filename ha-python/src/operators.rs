@@ -47,19 +47,7 @@ impl Inspect {
     /// What is known of one thing, or `None`.
     fn report(&self, kind: &str, name: String) -> Result<Operation> {
         let (inspector, kind) = (self.0.get()?.clone(), variant("kind", kind, Kind::ALL)?);
-        Ok(Operation::of(async move {
-            Ok(match kind {
-                Kind::Election => Data::of(inspector.election(&name).await?.found),
-                Kind::Lock => Data::of(inspector.lock(&name).await?.found),
-                Kind::Group => Data::of(inspector.group(&name).await?.found),
-                Kind::Partitions => Data::of(inspector.partitions(&name).await?.found),
-                Kind::WorkSet => Data::of(inspector.work_set(&name).await?.found),
-                Kind::Slots => Data::of(inspector.slots(&name).await?.found),
-                Kind::Job => Data::of(inspector.job(&name).await?.found),
-                Kind::Node => Data::of(inspector.node(&name).await?.found),
-                _ => Data::of(()),
-            })
-        }))
+        Ok(Operation::of(async move { Ok(Data::of(inspector.report(kind, &name).await?.found)) }))
     }
 
     fn items(&self, name: String, state: Option<&str>, after: Option<String>) -> Result<Operation> {

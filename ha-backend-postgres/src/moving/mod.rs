@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use ha_core::backend::{SessionNumber, SessionProtocol};
+use ha_core::backend::{SessionNumber, SessionProtocol, WorkSetPart};
 use ha_core::spi::{Collection, MoveHooks, Name, OpenSession, Page, Stamp, StoreSnapshot};
 use ha_core::{Error, ErrorKind};
 use tokio_postgres::Row;
@@ -93,7 +93,7 @@ impl MoveHooks for Hooks {
     }
 
     async fn flush(&self) -> Result<(), Error> {
-        let below = self.place(&["work"])?;
+        let below = self.place(&[WorkSetPart::ROOT])?;
         for row in self.query(FLUSH, UNFLUSHED, Some(below.clone())).await? {
             let base: &[u8] = column(FLUSH, &row, 0)?;
             let name =
@@ -106,7 +106,7 @@ impl MoveHooks for Hooks {
     async fn obstacles(&self) -> Result<Vec<String>, Error> {
         const FIND: &str = "find the marks of ha.complete";
         let mut marked: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        for row in self.query(FIND, HALF_COMPLETED, Some(self.place(&["work"])?)).await? {
+        for row in self.query(FIND, HALF_COMPLETED, Some(self.place(&[WorkSetPart::ROOT])?)).await? {
             let work_set = String::from_utf8_lossy(column(FIND, &row, 0)?);
             let id = String::from_utf8_lossy(column(FIND, &row, 1)?);
             marked.entry(work_set.into_owned()).or_default().push(id.into_owned());
@@ -142,8 +142,8 @@ impl Hooks {
 
     /// Admits the rows that exist now. Producers may keep adding more.
     async fn flush_work_set(&self, name: &str) -> Result<(), Error> {
-        let items = Collection::parse(&["work", name, "item"])?;
-        let backlog = Collection::parse(&["work", name, "outbox"])?;
+        let items = Collection::parse(&[WorkSetPart::ROOT, name, WorkSetPart::Items.segment()])?;
+        let backlog = Collection::parse(&[WorkSetPart::ROOT, name, WorkSetPart::Outbox.segment()])?;
         let last = self.positions(name).await?.last;
         for round in 1_u32.. {
             // Listing the items of a work-set admits rows for a while.
@@ -160,7 +160,7 @@ impl Hooks {
     }
 
     async fn positions(&self, work_set: &str) -> Result<Positions, Error> {
-        let place = self.place(&["work", work_set])?;
+        let place = self.place(&[WorkSetPart::ROOT, work_set])?;
         let rows = self.query(FLUSH, POSITIONS, Some(place)).await?;
         let Some(row) = rows.first() else { return Ok(Positions::default()) };
         Ok(Positions { first: column(FLUSH, row, 0)?, last: column(FLUSH, row, 1)? })

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use ha_core::backend::SessionNumber;
+use ha_core::backend::WorkSetPart;
 use ha_core::spi::{
     Collection, CollectionNames, CollectionPage, Cursor, Entry, Lineage, Listing, Name, Order, Page,
     Revision, Stamp, StoreSnapshot,
@@ -52,7 +53,7 @@ impl Snapshot {
         let connection = session.pool.dialer.dial(READ).await?;
         let timeout = session.config().timeout;
         connection.answer(READ, timeout, connection.client.batch_execute(BEGIN)).await?;
-        let work_sets = session.places.place(&[Name::parse("work")?]);
+        let work_sets = session.places.place(&[Name::parse(WorkSetPart::ROOT)?]);
         let lineage = session.lineage();
         let mut snapshot = Self { session, connection, revision: Revision::new(0), lineage };
         let rows = snapshot.query(STATE, &[(&work_sets, Type::BYTEA)]).await?;

@@ -19,6 +19,7 @@
 //! | to leave a store alone while a dump is restored | [`Restore`] |
 //! | the password for each login | [`PasswordSource`](crate::PasswordSource) |
 //! | takes that its store plans by a script | [`take_guards`], [`recall_take`], [`committed`] |
+//! | a store that adds the items of work-sets by itself | [`WorkSetPart`] |
 //! | its own URLs, and their options | [`register`], [`UrlOptions`] |
 //!
 //! [`Error`](crate::Error) has three methods for backends, which its own page leaves out:
@@ -70,5 +71,6 @@ pub use slots::{OpSlot, OpSlots};
 pub use take::{committed, recall_take, take_guards};
 pub use watch::{Polled, WatchBuffer, WatchNotice, WatchSender, watch_channel};
 
+pub use crate::stored::parts::WorkSetPart;
 pub use crate::sync::lock;
 pub use crate::url::CustomScheme;

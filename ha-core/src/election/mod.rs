@@ -105,14 +105,14 @@ impl Election {
     pub const ADDRESS_BYTES: usize = 1_024;
 
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
-        Self::of("election", "election", shared, name)
+        Self::of(Kind::Election, shared, name)
     }
 
-    /// The election inside a recipe. Its keys begin with `kind`, and its grants are called
-    /// `office`.
-    pub(crate) fn of(kind: &'static str, office: &'static str, shared: &Arc<Shared>, name: Name) -> Self {
-        let engine = Engine::of(shared, office, &name, || {
-            let keys = Keys::new(kind, &name);
+    /// The election inside a recipe. Its keys and its grants are named after `kind`.
+    pub(crate) fn of(kind: Kind, shared: &Arc<Shared>, name: Name) -> Self {
+        let office = kind.name();
+        let engine = Engine::of(shared, kind, office, &name, || {
+            let keys = Keys::new(kind.segment(), &name);
             let callers = ElectionCallers::new(office, &keys);
             (State::new(keys, shared.identity().node.clone(), OnDrain::StepDown), callers)
         });
@@ -124,7 +124,7 @@ impl Election {
     /// A drain needs an assignor to move the partitions away, so this office is exempt. It may have a
     /// thousand candidates, all of one priority.
     pub(crate) fn of_assignor(shared: &Arc<Shared>, engine: &'static str, name: &Name, keys: Keys) -> Self {
-        let engine = Engine::of(shared, engine, name, || {
+        let engine = Engine::of(shared, Kind::Partitions, engine, name, || {
             let callers = ElectionCallers::new("assignor", &keys);
             let state = State::new(keys, shared.identity().node.clone(), OnDrain::Ignore);
             (state.in_order(Order::Random), callers)

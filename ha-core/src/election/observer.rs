@@ -28,6 +28,7 @@ use crate::names::{Key, Name};
 use crate::runtime::Feed;
 use crate::session::{Lifetime, Shared};
 use crate::spi::{Entry, Revision, WatchEvent, WatchTarget};
+use crate::stored::Kind;
 use crate::time::Instant;
 use crate::token::Token;
 use crate::view::View;
@@ -89,7 +90,7 @@ enum Source {
 impl LeaderObserver {
     pub(super) fn new(shared: &Arc<Shared>, second: Option<&Arc<Shared>>, name: &Name) -> Self {
         let engine_on = |shared| {
-            Engine::of(shared, "election observer", name, || {
+            Engine::of(shared, Kind::Election, "election observer", name, || {
                 (State::new(name), Latest::new(Numbered::default()))
             })
         };

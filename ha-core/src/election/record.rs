@@ -28,6 +28,7 @@ use crate::names::{Collection, Key, Name};
 pub use crate::session::Predecessor;
 use crate::session::{Kind, LossReason};
 use crate::spi::{Entry, Revision};
+use crate::stored::parts::LEADER;
 use crate::stored::{Content, Declaration, Rule, collections};
 use crate::time::Timestamp;
 use crate::token::Token;
@@ -35,18 +36,17 @@ use crate::token::Token;
 pub(super) const TENURE: &str = "tenure";
 pub(super) const HISTORY: &str = "history";
 const WITHHELD: &str = "withheld";
-const LEADER: &str = "leader";
 const HALF_TENURE: &str = "half-tenure";
 
 collections! {
     pub(crate) STORED:
     pub(crate) RECORD = Declaration::new(
-        "election",
+        Kind::Election.segment(),
         "record",
         Rule::new(Content::Election).only(&[TENURE, HISTORY, WITHHELD, LEADER, HALF_TENURE]),
     );
     /// A move leaves these behind. A leader that outlasts it creates its own again.
-    pub(super) FENCES = Declaration::new("election", "fence", Rule::new(Content::Local));
+    pub(super) FENCES = Declaration::new(Kind::Election.segment(), "fence", Rule::new(Content::Local));
 }
 
 /// How much of the reason for the end of a term is stored.

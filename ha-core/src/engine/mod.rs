@@ -58,6 +58,7 @@ use crate::session::commands::Successor;
 use crate::session::stalls::{Access, Progress, Stall};
 use crate::session::{Control, Grant, Lifetime, Listener, Shared, Signal};
 use crate::spi::{Lineage, Listing, Outcome, Page, Txn, WatchEvent, WatchTarget};
+use crate::stored::Kind;
 use crate::sync::lock;
 use crate::visible::Visible;
 
@@ -75,17 +76,16 @@ pub(crate) struct Engine<D: Driver> {
 }
 
 impl<D: Driver> Engine<D> {
-    /// Returns the engine of `kind` and `name`. If there is none, starts one with the parts of
-    /// `make`.
+    /// Returns the engine of `label` and `name`. If there is none, starts one with the parts of
+    /// `make`. The label tells apart the engines of all recipes, and `recipe` is for its stalls.
     pub(crate) fn of(
         shared: &Arc<Shared>,
-        kind: impl Into<Cow<'static, str>>,
+        recipe: Kind,
+        label: impl Into<Cow<'static, str>>,
         name: &Name,
         make: impl FnOnce() -> (D, D::Callers),
     ) -> Arc<Self> {
-        let kind = kind.into();
-        let recipe = stalls::recipe_of(&kind);
-        shared.recipe(kind, name, || {
+        shared.recipe(label, name, || {
             let (machine, callers) = make();
             Self::start(shared, recipe, name.clone(), machine, callers)
         })
@@ -94,7 +94,7 @@ impl<D: Driver> Engine<D> {
     /// Starts an engine that no other handle shares.
     pub(crate) fn start(
         shared: &Arc<Shared>,
-        recipe: &'static str,
+        recipe: Kind,
         name: Name,
         machine: D,
         callers: D::Callers,
@@ -104,7 +104,7 @@ impl<D: Driver> Engine<D> {
         let engine = Arc::new(Self {
             callers,
             shared: Arc::clone(shared),
-            recipe,
+            recipe: recipe.name_in_stalls(),
             name,
             id,
             progress: Arc::clone(&cell.progress),

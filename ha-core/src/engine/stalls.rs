@@ -41,19 +41,3 @@ pub(super) fn note_input<R>(progress: &Mutex<Progress>, input: &Input<R>, now: I
         | Input::Request(_) => {}
     }
 }
-
-/// The recipe, as users know it, that an engine of this `kind` belongs to.
-pub(super) fn recipe_of(kind: &str) -> &'static str {
-    match kind.split(' ').next().unwrap_or(kind) {
-        "mutex" | "read-write" | "semaphore" => "lock",
-        "partition" | "assignor" => "partitions",
-        "election" => "election",
-        "group" => "group",
-        "registry" => "registry",
-        "slots" => "slots",
-        "work-set" => "work-set",
-        "job" => "job",
-        "rate" => "rate-limit",
-        _ => "store",
-    }
-}

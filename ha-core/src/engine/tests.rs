@@ -136,7 +136,7 @@ impl Client {
         let (shared, controls) = Shared::new(identity, backend.capabilities().clone(), clock);
         let log = Log::default();
         let probe = Probe { log: Arc::clone(&log), busy: false, wake: None, prompt };
-        let engine = Some(Engine::start(&shared, "store", name("probe"), probe, ()));
+        let engine = Some(Engine::start(&shared, crate::stored::Kind::Collection, name("probe"), probe, ()));
         Self {
             runtime,
             shared,

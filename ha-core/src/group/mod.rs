@@ -47,6 +47,7 @@ use crate::names::{Collection, Name};
 use crate::report::Reading;
 use crate::session::{Shared, closed, unless_stopping};
 use crate::spi::Stamp;
+use crate::stored::Kind;
 use driver::GroupCallers;
 use observer::{Log, ViewState};
 use record::Keys;
@@ -99,8 +100,8 @@ use state::{Request, State};
 #[derive(Clone)]
 pub struct Group {
     engine: Arc<Engine<State>>,
-    /// The first segment of its keys: `group`, or that of the recipe on top.
-    kind: &'static str,
+    /// [`Kind::Group`], or the recipe on top. Its keys begin with that segment.
+    kind: Kind,
     /// The kind under which handles share the observer's engine.
     observer_kind: &'static str,
     /// Starts at the first use, so a member that never reads the view watches only one key.
@@ -109,24 +110,24 @@ pub struct Group {
 
 impl Group {
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
-        Self::of("group", "group view", shared, name, None)
+        Self::of(Kind::Group, "group view", shared, name, None)
     }
 
-    /// The group inside a recipe, whose keys begin with `kind`.
+    /// The group inside a recipe, whose keys begin with the segment of `kind`.
     ///
     /// With `acts`, a process has a second entry there while it works as a member. The member entry
     /// is then deleted only while that entry exists, or after the work has
     /// [ceased](Self::tell_ceased).
     pub(crate) fn of(
-        kind: &'static str,
+        kind: Kind,
         observer_kind: &'static str,
         shared: &Arc<Shared>,
         name: Name,
         acts: Option<Collection>,
     ) -> Self {
-        let engine = Engine::of(shared, format!("{kind} members"), &name, || {
+        let engine = Engine::of(shared, kind, format!("{kind} members"), &name, || {
             let node = shared.identity().node.clone();
-            let keys = Keys::of(kind, &name, &node).with_acts(acts);
+            let keys = Keys::of(kind.segment(), &name, &node).with_acts(acts);
             (State::new(keys, node, shared.capabilities().expiry_slack), GroupCallers::default())
         });
         Self { engine, kind, observer_kind, observer: Arc::new(OnceLock::new()) }
@@ -219,7 +220,9 @@ impl Group {
     /// # Cancel safety
     /// Reads only.
     pub async fn read(&self) -> Result<View, Error> {
-        let info = report::read(&Reading::begin(self.engine.shared()), self.kind, self.engine.name()).await?;
+        let info =
+            report::read(&Reading::begin(self.engine.shared()), self.kind.segment(), self.engine.name())
+                .await?;
         let members = info.into_iter().flat_map(|info| info.members);
         let members = members.map(|member| (member.node.clone(), Arc::new(member))).collect();
         Ok(View { number: 0, is_current: true, members })
@@ -276,7 +279,7 @@ impl Group {
     /// The status may or may not have been set.
     pub async fn set_status(&self, node: &str, status: Status) -> Result<(), Error> {
         let node = Name::parse_user("node", node)?;
-        status::set(self.engine.shared(), self.kind, self.engine.name(), node, status).await
+        status::set(self.engine.shared(), self.kind.segment(), self.engine.name(), node, status).await
     }
 
     /// Calls `find` with the current view and each later one, until it returns something.
@@ -295,8 +298,8 @@ impl Group {
         self.observer.get_or_init(|| {
             let shared = self.engine.shared();
             let name = self.engine.name();
-            Engine::of(shared, self.observer_kind, name, || {
-                let keys = Keys::of(self.kind, name, &shared.identity().node);
+            Engine::of(shared, self.kind, self.observer_kind, name, || {
+                let keys = Keys::of(self.kind.segment(), name, &shared.identity().node);
                 (ViewState::new(keys, Grace::new(shared)), Latest::default())
             })
         })

@@ -17,11 +17,11 @@ use super::profile::Profile;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::Entry;
-use crate::stored::{Declaration, Rule, collections};
+use crate::stored::{Declaration, Kind, Rule, collections};
 
 collections! {
     pub(crate) STORED:
-    pub(crate) STATUS = Declaration::new("group", "status", Rule::PORTABLE);
+    pub(crate) STATUS = Declaration::new(Kind::Group.segment(), "status", Rule::PORTABLE);
 }
 
 /// The collections and keys of one group, as one node uses them.

@@ -7,6 +7,7 @@ mod gauges;
 pub(crate) mod node;
 mod partition_rules;
 mod problems;
+pub(crate) mod recipes;
 #[cfg(feature = "metrics")]
 mod recording;
 mod rules;
@@ -51,9 +52,10 @@ use crate::session::Shared;
 use crate::spi::{CollectionPage, Order, Page};
 use crate::work_set::DeadLetterFilter;
 use crate::{election, group, job, lock, partition, rate, registry, slots, work_set};
+use recipes::Recipe;
 use rules::Judged;
 
-/// Shows every election, lock, group, work-set and node of a namespace, and each in detail.
+/// Shows every recipe and every node of a namespace, and each in detail.
 ///
 /// Cheap to clone. Get one from [`Coordinator::inspect`](crate::Coordinator::inspect), which also
 /// works on an observer.
@@ -108,6 +110,17 @@ impl Inspector {
     #[must_use]
     pub fn names(&self, kind: Kind) -> Names {
         Names { shared: Arc::clone(&self.shared), page: kind.first_page() }
+    }
+
+    /// The report on a thing of any kind as JSON, for a tool that shows all kinds alike.
+    ///
+    /// It has the fields of the method for that kind, such as [`lock`](Self::lock). Of a
+    /// [`collection`](Self::collection) it has the first thousand entries.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn report(&self, kind: Kind, name: &str) -> Result<Report<Option<serde_json::Value>>, Error> {
+        (Recipe::of(kind).report)(self, name).await
     }
 
     /// The leader, the candidates, and the latest terms with how each one ended.

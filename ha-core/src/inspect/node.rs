@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::recipes::{RECIPES, Recipe};
 use crate::error::{Error, ErrorKind};
 use crate::group::{self, Member};
 use crate::log;
@@ -20,7 +21,7 @@ pub struct NodeInfo {
     pub processes: Vec<ProcessInfo>,
     /// Whether an operator has drained it.
     pub drained: bool,
-    /// What it holds or waits for.
+    /// What it holds, waits for or publishes.
     pub holdings: Vec<Holding>,
 }
 
@@ -65,7 +66,7 @@ pub enum Role {
 }
 
 /// Selects the nodes that a report is about.
-type IsMeant<'a> = &'a (dyn Fn(&str) -> bool + Sync);
+pub(super) type IsMeant<'a> = &'a (dyn Fn(&str) -> bool + Sync);
 
 pub(super) async fn read(reading: &Reading, name: &Name) -> Result<Option<NodeInfo>, Error> {
     let is_meant = |node: &str| covers(name.as_str(), node);
@@ -75,107 +76,109 @@ pub(super) async fn read(reading: &Reading, name: &Name) -> Result<Option<NodeIn
     if processes.is_empty() && !drained {
         return Ok(None);
     }
-    let kinds = [
-        Kind::Election,
-        Kind::Lock,
-        Kind::Group,
-        Kind::Partitions,
-        Kind::WorkSet,
-        Kind::Slots,
-        Kind::Job,
-        Kind::Registry,
-    ];
-    let holdings = holdings(reading, &kinds, &is_meant).await?;
+    let holdings = holdings(reading, |_| true, &is_meant).await?;
     Ok(Some(NodeInfo { processes, drained, holdings }))
 }
 
-/// Lists what the selected nodes hold in all recipes of these kinds. It keeps only that in memory.
+/// Lists what the selected nodes hold in the recipes that are wanted, by kind. It keeps only that in
+/// memory.
 pub(crate) async fn holdings(
     reading: &Reading,
-    kinds: &[Kind],
+    is_wanted: fn(&Recipe) -> bool,
     is_meant: IsMeant<'_>,
 ) -> Result<Vec<Holding>, Error> {
     let mut found = Vec::new();
-    for &kind in kinds {
-        let mut page = kind.first_page();
+    for recipe in &RECIPES {
+        if recipe.roles.is_none() || !is_wanted(recipe) {
+            continue;
+        }
+        let mut page = recipe.kind.first_page();
         while let Some(names) = reading.names(&mut page).await? {
-            let holdings = each(&names, |name| Box::pin(holdings_in(reading, kind, name, is_meant))).await?;
+            let holdings =
+                each(&names, |name| Box::pin(holdings_in(reading, recipe, name, is_meant))).await?;
             found.extend(holdings.into_iter().flatten());
         }
     }
+    found.sort_by_key(|holding| holding.kind);
     Ok(found)
 }
 
 async fn holdings_in(
     reading: &Reading,
-    kind: Kind,
+    recipe: &Recipe,
     name: &Name,
     is_meant: IsMeant<'_>,
 ) -> Result<Vec<Holding>, Error> {
-    let roles = match roles(reading, kind, name, is_meant).await {
-        // The holders of a lock that cannot be read are unknown. That must not hide all the rest.
-        Err(error) if error.kind() == ErrorKind::Corrupt && kind == Kind::Lock => {
-            log::warn!(%error, "a lock is left out of the report on a node");
-            Vec::new()
-        }
-        roles => roles?,
-    };
-    let roles = roles.into_iter().filter(|(node, _)| is_meant(node));
-    Ok(roles.map(|(node, role)| Holding { node, kind, name: name.to_string(), role }).collect())
+    let Some(read) = recipe.roles else { return Ok(Vec::new()) };
+    let roles = read(reading, name, is_meant).await?.into_iter().filter(|(node, _)| is_meant(node));
+    Ok(roles.map(|(node, role)| Holding { node, kind: recipe.kind, name: name.to_string(), role }).collect())
 }
 
 /// The roles in one recipe, each with its node.
-async fn roles(
-    reading: &Reading,
-    kind: Kind,
-    name: &Name,
-    is_meant: IsMeant<'_>,
-) -> Result<Vec<(String, Role)>, Error> {
-    let member = |member: &Member| (member.node.clone(), Role::Member { available: member.is_available() });
-    let mut roles = Vec::new();
-    match kind {
-        Kind::Election | Kind::Job => {
-            let Some(info) = election::report::read(reading, kind, name).await? else { return Ok(roles) };
-            roles.extend(info.leader.map(|leader| (leader.node, Role::Holds(leader.token))));
-            roles.extend(info.candidates.into_iter().map(|candidate| (candidate.node, Role::Waits)));
+pub(super) type Roles = Vec<(String, Role)>;
+
+pub(super) async fn in_election(reading: &Reading, kind: Kind, name: &Name) -> Result<Roles, Error> {
+    let Some(info) = election::report::read(reading, kind, name).await? else { return Ok(Vec::new()) };
+    let mut roles = Vec::from_iter(info.leader.map(|leader| (leader.node, Role::Holds(leader.token))));
+    roles.extend(info.candidates.into_iter().map(|candidate| (candidate.node, Role::Waits)));
+    Ok(roles)
+}
+
+pub(super) async fn in_lock(reading: &Reading, name: &Name) -> Result<Roles, Error> {
+    let info = match lock::report::read(reading, name).await {
+        // The holders of a lock that cannot be read are unknown. That must not hide all the rest.
+        Err(error) if error.kind() == ErrorKind::Corrupt => {
+            log::warn!(%error, "a lock is left out of the report on a node");
+            None
         }
-        Kind::Lock => {
-            let Some(info) = lock::report::read(reading, name).await? else { return Ok(roles) };
-            roles.extend(info.holders.into_iter().map(|it| (it.holder.node, Role::Holds(it.holder.token))));
-            roles.extend(info.waiters.into_iter().map(|it| (it.holder.node, Role::Waits)));
-        }
-        Kind::Group => {
-            let info = group::report::read(reading, kind.segment(), name).await?;
-            roles.extend(info.iter().flat_map(|info| &info.members).map(member));
-        }
-        Kind::Partitions => {
-            let Some(info) = partition::report::read(reading, name).await? else { return Ok(roles) };
-            roles.extend(info.members.iter().map(member));
-            roles.extend(info.assignor.map(|assignor| (assignor.node, Role::Assigns)));
-            for owner in info.owners {
-                let owned: Vec<u32> =
-                    owner.assigned.iter().map(|(partition, _)| *partition).chain(owner.revoking).collect();
-                roles.extend((!owned.is_empty()).then_some((owner.node, Role::Owns(owned))));
-            }
-        }
-        Kind::WorkSet => {
-            let items = work_set::report::claimed_by(reading, name, is_meant).await?;
-            roles.extend(
-                items.into_iter().filter_map(|item| Some((item.worker?.node?, Role::Claims(item.id)))),
-            );
-        }
-        Kind::Slots => {
-            let Some(info) = slots::report::read(reading, name).await? else { return Ok(roles) };
-            roles.extend(info.holders.into_iter().map(|(slot, it)| (it.node, Role::Slot(slot, it.token))));
-        }
-        Kind::Registry => {
-            let Some(info) = registry::report::read(reading, name).await? else { return Ok(roles) };
-            for publisher in info.publishers {
-                let keys = publisher.entries.into_iter().map(|entry| entry.key).collect();
-                roles.push((publisher.node, Role::Publishes(keys)));
-            }
-        }
-        Kind::RateLimit | Kind::Collection | Kind::Node => {}
+        info => info?,
+    };
+    let Some(info) = info else { return Ok(Vec::new()) };
+    let holders = info.holders.into_iter().map(|it| (it.holder.node, Role::Holds(it.holder.token)));
+    Ok(holders.chain(info.waiters.into_iter().map(|it| (it.holder.node, Role::Waits))).collect())
+}
+
+pub(super) async fn in_group(reading: &Reading, name: &Name) -> Result<Roles, Error> {
+    let info = group::report::read(reading, Kind::Group.segment(), name).await?;
+    Ok(info.iter().flat_map(|info| &info.members).map(role_of_member).collect())
+}
+
+pub(super) async fn in_partitions(reading: &Reading, name: &Name) -> Result<Roles, Error> {
+    let Some(info) = partition::report::read(reading, name).await? else { return Ok(Vec::new()) };
+    let mut roles: Roles = info.members.iter().map(role_of_member).collect();
+    roles.extend(info.assignor.map(|assignor| (assignor.node, Role::Assigns)));
+    for owner in info.owners {
+        let owned: Vec<u32> =
+            owner.assigned.iter().map(|(partition, _)| *partition).chain(owner.revoking).collect();
+        roles.extend((!owned.is_empty()).then_some((owner.node, Role::Owns(owned))));
     }
     Ok(roles)
+}
+
+pub(super) async fn in_work_set(
+    reading: &Reading,
+    name: &Name,
+    is_meant: IsMeant<'_>,
+) -> Result<Roles, Error> {
+    let items = work_set::report::claimed_by(reading, name, is_meant).await?;
+    Ok(items.into_iter().filter_map(|item| Some((item.worker?.node?, Role::Claims(item.id)))).collect())
+}
+
+pub(super) async fn in_slots(reading: &Reading, name: &Name) -> Result<Roles, Error> {
+    let Some(info) = slots::report::read(reading, name).await? else { return Ok(Vec::new()) };
+    Ok(info.holders.into_iter().map(|(slot, it)| (it.node, Role::Slot(slot, it.token))).collect())
+}
+
+pub(super) async fn in_registry(reading: &Reading, name: &Name) -> Result<Roles, Error> {
+    let Some(info) = registry::report::read(reading, name).await? else { return Ok(Vec::new()) };
+    let mut roles = Vec::new();
+    for publisher in info.publishers {
+        let keys = publisher.entries.into_iter().map(|entry| entry.key).collect();
+        roles.push((publisher.node, Role::Publishes(keys)));
+    }
+    Ok(roles)
+}
+
+fn role_of_member(member: &Member) -> (String, Role) {
+    (member.node.clone(), Role::Member { available: member.is_available() })
 }

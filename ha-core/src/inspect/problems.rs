@@ -5,6 +5,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::gauges::{Series, Values, all_names, float, seconds, write_text};
+use super::recipes::RECIPES;
 use super::rules::Judged;
 use crate::error::Error;
 use crate::names::Name;
@@ -15,14 +16,9 @@ use crate::time::Timestamp;
 use crate::visible::first_few;
 use crate::work_set::backlog::{self, Backlog};
 use crate::work_set::samples::{self, Samples};
-use crate::{election, group, job, lock, partition};
 
 /// The gauge that shows an alert whether the counts are current.
 pub(super) const READ_AT: &str = "ha_problems_read_timestamp_seconds";
-
-/// The kinds that have rules.
-const KINDS: [Kind; 7] =
-    [Kind::Node, Kind::Election, Kind::Partitions, Kind::WorkSet, Kind::Job, Kind::Lock, Kind::Group];
 
 /// All problems of a namespace. Get them from [`Inspector::problems`](super::Inspector::problems).
 ///
@@ -48,9 +44,11 @@ impl Problems {
     pub(super) async fn read(reading: &Reading) -> Result<Self, Error> {
         let shared = reading.shared();
         let mut problems = Vec::new();
-        for kind in KINDS {
-            let names = all_names(reading, kind).await?;
-            let found = each(&names, |name| Box::pin(of_thing(reading, kind, name))).await?;
+        for recipe in &RECIPES {
+            let Some(read) = recipe.problems else { continue };
+            let names = all_names(reading, recipe.kind).await?;
+            let found =
+                each(&names, |name| Box::pin(of_thing(recipe.kind, name, read(reading, name)))).await?;
             problems.extend(found.into_iter().flatten());
         }
         let namespace = shared.identity().namespace.to_string();
@@ -191,24 +189,10 @@ pub(super) fn judge(reading: &Reading, name: &Name, found: Option<&impl Judged>)
 }
 
 /// One corrupt record is a problem, and hides no other one.
-async fn of_thing(reading: &Reading, kind: Kind, name: &Name) -> Result<Vec<Problem>, Error> {
-    let read = async {
-        Ok(match kind {
-            Kind::Node => judge(reading, name, reading.process(name).await?.as_ref()),
-            Kind::Election => {
-                judge(reading, name, election::report::read(reading, kind, name).await?.as_ref())
-            }
-            Kind::Partitions => {
-                judge(reading, name, partition::report::read_for_problems(reading, name).await?.as_ref())
-            }
-            Kind::WorkSet => judge(reading, name, work_set(reading, name).await?.as_ref()),
-            Kind::Job => judge(reading, name, job::report::read(reading, name).await?.as_ref()),
-            Kind::Lock => judge(reading, name, lock::report::read(reading, name).await?.as_ref()),
-            Kind::Group => {
-                judge(reading, name, group::report::read(reading, kind.segment(), name).await?.as_ref())
-            }
-            Kind::Slots | Kind::Registry | Kind::RateLimit | Kind::Collection => Vec::new(),
-        })
-    };
+async fn of_thing(
+    kind: Kind,
+    name: &Name,
+    read: impl Future<Output = Result<Vec<Problem>, Error>>,
+) -> Result<Vec<Problem>, Error> {
     read.await.or_else(|error| Problem::of_error(kind, name.as_str(), &error).map(|it| vec![it]).ok_or(error))
 }

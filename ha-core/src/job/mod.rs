@@ -131,7 +131,7 @@ impl Job {
             log::warn!(job = %Visible(&name), %schedule, "all times of this schedule are over");
         }
         let keys = Arc::new(Keys::new(&name));
-        let election = Election::of(Kind::Job.segment(), "job", shared, name);
+        let election = Election::of(Kind::Job, shared, name);
         Self { shared: Arc::clone(shared), election, keys, schedule, lateness: Duration::MAX, deadline: None }
     }
 
@@ -378,7 +378,7 @@ impl Job {
     /// Records a run if one is due. `None` if the grant was lost first, or the node is drained.
     async fn attempt(&self, leadership: &Leadership, caller: Caller) -> Result<Option<Attempt>, Error> {
         let mut backoff = Backoff::urgent();
-        let retries = Retries::new(&self.shared, "job", self.name());
+        let retries = Retries::new(&self.shared, Kind::Job, self.name());
         // The shelter comes first, so that no drain falls between the record and the work.
         while let Some(grant) = leadership.shelter() {
             let attempt = retries.attempt(Box::pin(self.attempt_once(&grant, caller))).await;

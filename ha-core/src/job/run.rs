@@ -16,6 +16,7 @@ use crate::runtime::Backoff;
 use crate::session::stalls::Retries;
 use crate::session::{Client, Grant, Shared};
 use crate::spi::{Stamp, Txn};
+use crate::stored::Kind;
 use crate::time::Timestamp;
 use crate::token::Token;
 
@@ -105,7 +106,7 @@ impl Run {
     pub(super) async fn end(self, failure: Option<Failure>) -> Result<(), Error> {
         let txn = self.fence(self.begun.ended(self.shared.timestamp(), failure)).lasting();
         let mut backoff = Backoff::urgent();
-        let retries = Retries::new(&self.shared, "job", self.name());
+        let retries = Retries::new(&self.shared, Kind::Job, self.name());
         let outcome = loop {
             match retries.attempt(Client::of(&self.shared).commit(txn.clone())).await {
                 Err(error) if error.is_transient() && self.is_valid() => {

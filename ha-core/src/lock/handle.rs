@@ -27,6 +27,7 @@ use crate::runtime::{wake, wake_others};
 use crate::session::commands::Successor;
 use crate::session::{Grant, Lifetime, LossReason, Shared, admit, closed};
 use crate::spi::Stamp;
+use crate::stored;
 use crate::sync::lock;
 use crate::time::Instant;
 use crate::visible::Visible;
@@ -46,7 +47,7 @@ impl Handle {
             Kind::RwLock => "read-write lock".into(),
             Kind::Semaphore { permits } => format!("semaphore of {permits}").into(),
         };
-        let engine = Engine::of(shared, id, &name, || {
+        let engine = Engine::of(shared, stored::Kind::Lock, id, &name, || {
             let state = State::new(&name, kind, shared.identity().node.clone(), shared.capabilities());
             (state, LockCallers { kind, inbox: Inbox::default(), grants: Grants::default() })
         });

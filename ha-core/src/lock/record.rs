@@ -15,9 +15,10 @@ use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::note::Note;
 use crate::spi::Entry;
-use crate::stored::{Declaration, Rule, collections};
+use crate::stored::{self, Declaration, Rule, collections};
 use crate::time::Timestamp;
 
+const SEGMENT: &str = stored::Kind::Lock.segment();
 const PERMITS: &str = "permits";
 
 /// The most permits that a semaphore can have.
@@ -25,7 +26,7 @@ pub(super) const MAX_PERMITS: u32 = 1_000_000;
 
 collections! {
     pub(crate) STORED:
-    pub(super) RECORD = Declaration::new("lock", "record", Rule::PORTABLE.only(&[PERMITS]));
+    pub(super) RECORD = Declaration::new(SEGMENT, "record", Rule::PORTABLE.only(&[PERMITS]));
 }
 
 /// The kind of lock that a queue belongs to. One name is one kind (R12).
@@ -241,7 +242,7 @@ pub(super) fn permits_key(name: &Name) -> Key {
 
 /// The queue of the lock `name`. All kinds use the same one.
 pub(super) fn queue(name: &Name) -> Collection {
-    Collection::of("lock", &[name])
+    Collection::of(SEGMENT, &[name])
 }
 
 #[cfg(test)]

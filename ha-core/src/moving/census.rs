@@ -6,10 +6,10 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use super::Summary;
 use super::read::Batch;
 use crate::names::{Collection, Key, Name};
+use crate::rate;
 use crate::session::Kind;
 use crate::spi::StoreCondition;
 use crate::stored::Content;
-use crate::{rate, store};
 
 /// Sizes are counted in steps of this many bytes.
 const SIZE_STEP: u64 = 8;
@@ -42,10 +42,8 @@ impl Census {
                 self.largest = Some((value.len(), collection.key(name.clone())));
             }
         }
-        let kind = collection.segments().first().map(Name::as_str);
-        let is_lasting = rule.content == Content::Items
-            || kind == Some(Kind::Job.segment())
-            || kind == Some(store::LAYOUT);
+        let is_lasting =
+            rule.content == Content::Items || Kind::Job.has(collection) || Kind::Collection.has(collection);
         self.has_lasting |= is_lasting && !entries.is_empty();
         if rule.content == Content::Items {
             self.summary.items += entries.len() as u64;

@@ -3,10 +3,9 @@
 //! A move refuses any other entry, because its value might hold a revision or a time of the store. The
 //! simulator fails if a recipe stores such an entry.
 
+use crate::inspect::recipes::RECIPES;
 use crate::names::{Collection, Key};
-use crate::session::{commands, crashes, failures, format};
 use crate::stored::{Content, Declaration, Rule, collections};
-use crate::{election, group, job, lock, partition, rate, store, work_set};
 
 collections! {
     OF_MOVES:
@@ -21,20 +20,6 @@ pub fn is_known(key: &Key) -> bool {
 }
 
 pub(super) fn rule_of(collection: &Collection) -> Option<Rule> {
-    let lists = [
-        OF_MOVES,
-        format::STORED,
-        commands::record::STORED,
-        crashes::STORED,
-        failures::STORED,
-        store::STORED,
-        lock::STORED,
-        election::STORED,
-        group::STORED,
-        job::record::STORED,
-        partition::STORED,
-        rate::STORED,
-    ];
-    let mut all = lists.into_iter().flatten().copied().chain(work_set::layout::stored());
-    all.find(|stored| stored.describes(collection)).map(|stored| stored.rule)
+    let lists = RECIPES.iter().flat_map(|recipe| recipe.stored).copied().chain([OF_MOVES]);
+    lists.flatten().find(|stored| stored.describes(collection)).map(|stored| stored.rule)
 }

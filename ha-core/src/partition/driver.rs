@@ -255,7 +255,7 @@ pub(super) fn run_for_assignor(
         Scheme::Numbered => ("partition assignor", "assignor"),
         Scheme::Named => ("partition assignor of names", "assignor of names"),
     };
-    let assignor = Engine::of(shared, machine, name, || {
+    let assignor = Engine::of(shared, Kind::Partitions, machine, name, || {
         let value_max = limits.value_bytes_max.min(Capabilities::VALUE_BYTES);
         (Assignor::new(Keys::new(name), scheme, limits.operations_max, value_max), Latest::default())
     });
@@ -285,7 +285,7 @@ async fn campaign_and_assign(
     let shared = assignor.shared();
     let name = assignor.name().as_str();
     let runtime = shared.runtime();
-    let retries = Retries::new(shared, "partitions", name);
+    let retries = Retries::new(shared, Kind::Partitions, name);
     loop {
         planner.until_idle().await;
         let leadership = match election.campaign().await {

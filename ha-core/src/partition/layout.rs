@@ -27,6 +27,7 @@ use crate::names::Name;
 use crate::runtime::Feed;
 use crate::session::{Lifetime, Shared};
 use crate::spi::{Change, Entry, WatchEvent, WatchTarget};
+use crate::stored::Kind;
 use crate::time::Instant;
 use crate::token::Token;
 use crate::view::View;
@@ -335,7 +336,7 @@ impl LayoutObserver {
     pub(super) fn engine(shared: &Arc<Shared>, name: &Name, scheme: Scheme) -> Arc<Engine<Self>> {
         let make = || (Self::new(Keys::new(name), scheme, Grace::new(shared)), Latest::default());
         let kind = if scheme == Scheme::Named { "partition layout of names" } else { "partition layout" };
-        Engine::of(shared, kind, name, make)
+        Engine::of(shared, Kind::Partitions, kind, name, make)
     }
 
     fn new(keys: Keys, scheme: Scheme, grace: Grace) -> Self {

@@ -158,10 +158,10 @@ impl Partitions {
     fn new(shared: &Arc<Shared>, name: Name, options: Options) -> Self {
         let keys = Keys::new(&name);
         let acks = Some(keys.acks.clone());
-        let engine = Engine::of(shared, "partition owner", &name, || {
+        let engine = Engine::of(shared, Kind::Partitions, "partition owner", &name, || {
             (FencedOwner::new(keys, shared.capabilities().operations_max), OwnerCallers::default())
         });
-        let group = Group::of(KIND, "partition view", shared, name.clone(), acks);
+        let group = Group::of(Kind::Partitions, "partition view", shared, name.clone(), acks);
         let policy = Policy {
             drain: Self::DRAIN,
             overdue: DrainPolicy::default(),

@@ -27,10 +27,10 @@ use crate::error::{Error, ErrorKind};
 use crate::group;
 use crate::names::{Collection, Key, Name};
 use crate::spi::Entry;
-use crate::stored::{Content, Declaration, Rule, collections};
+use crate::stored::{Content, Declaration, Kind, Rule, collections, parts};
 
 /// The first segment of every collection.
-pub(crate) const KIND: &str = "partition";
+pub(crate) const KIND: &str = Kind::Partitions.segment();
 const PLAN_ENTRY: &str = "plan";
 const VERSION_ENTRY: &str = "version";
 
@@ -40,7 +40,7 @@ collections! {
     ASSIGNOR = election::RECORD.inside(KIND);
     NAMED_ASSIGNOR = Declaration::new(KIND, "named-record", election::RECORD.rule);
     ASSIGNED = Declaration::new(KIND, "assigned", Rule::new(Content::Assigned).named_by_sessions());
-    pub(crate) PLAN = Declaration::new(KIND, "plan", Rule::new(Content::Plan).only(&[PLAN_ENTRY]));
+    pub(crate) PLAN = Declaration::new(KIND, parts::PLAN, Rule::new(Content::Plan).only(&[PLAN_ENTRY]));
     TOKENS = Declaration::new(KIND, "tokens", Rule::new(Content::Tokens));
     NAMES = Declaration::new(KIND, "names", Rule::PORTABLE);
     NUMBERS = Declaration::new(KIND, "numbers", Rule::new(Content::Numbers));

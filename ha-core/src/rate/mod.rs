@@ -31,13 +31,13 @@ use crate::report::Reading;
 use crate::session::{Client, Lifetime, Shared};
 use crate::setting;
 use crate::spi::Txn;
-use crate::stored::{Declaration, collections};
+use crate::stored::{Declaration, Kind, collections};
 use crate::sync::lock;
 use state::{ACQUIRE, Delivery, Full, Request, State, Want};
 
 collections! {
     pub(crate) STORED:
-    LEDGER = Declaration::sole("rate", ledger::RULE);
+    LEDGER = Declaration::sole(Kind::RateLimit.segment(), ledger::RULE);
 }
 
 /// Allows at most *n* uses to start in any sliding time window, across all nodes.
@@ -83,7 +83,7 @@ pub struct RateLimit {
 impl RateLimit {
     pub(crate) fn new(shared: &Arc<Shared>, name: &Name, rate: Rate) -> Self {
         let make = || (State::new(name.clone(), key(name)), RateCallers::default());
-        Self { engine: Engine::of(shared, "rate limit", name, make), rate }
+        Self { engine: Engine::of(shared, Kind::RateLimit, "rate limit", name, make), rate }
     }
 
     /// The name.

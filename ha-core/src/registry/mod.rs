@@ -34,6 +34,7 @@ use crate::group::Grace;
 use crate::names::Name;
 use crate::report::Reading;
 use crate::session::{Lifetime, Shared, closed};
+use crate::stored::Kind;
 use layout::{Keys, Values};
 use observer::ViewState;
 use pages::Pages;
@@ -104,7 +105,7 @@ impl Registry {
             let node = shared.identity().node.clone();
             (State::new(name.clone(), node, shared.capabilities().operations_max), Callers::default())
         };
-        Self { engine: Engine::of(shared, "registry", name, make), observer: Arc::default() }
+        Self { engine: Engine::of(shared, Kind::Registry, "registry", name, make), observer: Arc::default() }
     }
 
     /// The name of the registry.
@@ -307,7 +308,7 @@ impl Registry {
         self.observer.get_or_init(|| {
             let shared = self.engine.shared();
             let name = self.engine.name();
-            Engine::of(shared, "registry view", name, || {
+            Engine::of(shared, Kind::Registry, "registry view", name, || {
                 (ViewState::new(record::collection(name), Grace::new(shared)), Latest::default())
             })
         })

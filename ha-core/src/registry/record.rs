@@ -15,9 +15,10 @@ use serde::{Deserialize, Serialize};
 use super::view::Entry;
 use crate::names::{Collection, Name};
 use crate::spi::{self, Revision};
+use crate::stored::Kind;
 
 pub(super) fn collection(registry: &Name) -> Collection {
-    Collection::of("registry", &[registry])
+    Collection::of(Kind::Registry.segment(), &[registry])
 }
 
 pub(super) fn page_name(publication: &Name, index: usize) -> Name {

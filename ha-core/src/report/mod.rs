@@ -39,6 +39,14 @@ pub struct Report<T> {
     pub problems: Vec<Problem>,
 }
 
+impl<T> Report<T> {
+    /// The same report, with what was found in another form.
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Report<U> {
+        let Self { format, as_of, found, wishes, problems } = self;
+        Report { format, as_of, found: convert(found), wishes, problems }
+    }
+}
+
 /// The time and the revision of a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::Kind;
 use super::client::{Client, Work};
-use super::kind::Kind;
 use super::shared::Shared;
 use crate::error::Error;
 use crate::log;

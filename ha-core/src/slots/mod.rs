@@ -26,6 +26,7 @@ use crate::note::Note;
 pub use crate::report::Holder;
 use crate::report::Reading;
 use crate::session::{Grant, LossReason, Shared, closed, unless_stopping};
+use crate::stored::Kind;
 use crate::supervisor::{HOLD_BACK, Rule, Supervisor};
 use driver::SlotCallers;
 use state::{ACQUIRE, Request, State, Want};
@@ -76,7 +77,7 @@ impl Slots {
                 .on(format_args!("\"{name}\""))
                 .because(format_args!("{count} slots were asked for; use 1 to {}", Self::MAX_COUNT)));
         }
-        let engine = Engine::of(shared, "slots", &name, || {
+        let engine = Engine::of(shared, Kind::Slots, "slots", &name, || {
             (State::new(&name, shared.identity().node.clone()), SlotCallers::default())
         });
         Ok(Self { engine, count, note: Note::default() })

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::names::{Collection, Name};
 use crate::note::Note;
+use crate::stored::Kind;
 use crate::time::Timestamp;
 
 /// The value of a slot. Only operators read it.
@@ -36,5 +37,5 @@ impl Record {
 }
 
 pub(super) fn collection(name: &Name) -> Collection {
-    Collection::of("slot", &[name])
+    Collection::of(Kind::Slots.segment(), &[name])
 }

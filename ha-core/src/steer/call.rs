@@ -13,6 +13,7 @@ use super::Steering;
 use crate::defects::{Bug, planted};
 use crate::election::pair::unpair::{Unpairing, unpair};
 use crate::error::{Effect, Error, ErrorKind};
+use crate::inspect::recipes::Recipe;
 use crate::inspect::{ElectionInfo, Role, node};
 use crate::lock::permits::{self, Setting};
 use crate::log;
@@ -27,7 +28,7 @@ use crate::session::{Client, Kind, Shared};
 use crate::spi::{Naming, SessionId, Stamp, Txn};
 use crate::token::Token;
 use crate::visible::first_few;
-use crate::{election, slots, work_set};
+use crate::{election, work_set};
 
 /// What a caller asks for.
 pub(super) enum Task {
@@ -129,28 +130,18 @@ impl<'a> Call<'a> {
     async fn let_go(&self, kind: Kind, token: Token) -> Result<Answer, Error> {
         let reading = self.reading();
         let name = &self.name;
-        let holders: Option<Vec<Holder>> = match kind {
-            Kind::Election | Kind::Job => match election::report::read(&reading, kind, name).await? {
-                Some(info) if info.lacks_failover() && !self.steering.allows_no_failover => {
-                    return Ok(no_failover(name));
-                }
-                info => info.map(|it| Vec::from_iter(it.leader)),
-            },
-            Kind::Lock => {
-                let info = crate::lock::report::read(&reading, name).await?;
-                info.map(|info| info.holders.into_iter().map(|place| place.holder).collect())
-            }
-            Kind::Slots => {
-                let info = slots::report::read(&reading, name).await?;
-                info.map(|info| info.holders.into_values().collect())
-            }
-            _ => {
-                return Ok(Refused(
-                    "only locks, slots, jobs and elections are let go; drain the node instead".into(),
-                ));
-            }
+        let Some(read_holders) = Recipe::of(kind).holders else {
+            return Ok(Refused(
+                "only locks, slots, jobs and elections are let go; drain the node instead".into(),
+            ));
         };
-        let Some(holders) = holders else { return Ok(self.not_there(kind)) };
+        if kind == Kind::Election
+            && !self.steering.allows_no_failover
+            && election::report::read(&reading, kind, name).await?.is_some_and(|info| info.lacks_failover())
+        {
+            return Ok(no_failover(name));
+        }
+        let Some(holders) = read_holders(&reading, name).await? else { return Ok(self.not_there(kind)) };
         let Some(holder) = holders.iter().find(|holder| holder.token == token) else {
             return Ok(Refused(format!("no holder of {kind} {name:?} has the token {token}; look again")));
         };
@@ -274,9 +265,8 @@ impl<'a> Call<'a> {
             return Ok(None);
         }
         // List the holdings only now. A process that has not confirmed could take more afterwards.
-        let kinds = [Kind::Election, Kind::Job, Kind::Slots, Kind::Group, Kind::Partitions, Kind::WorkSet];
-        let mut left =
-            node::holdings(&self.reading(), &kinds, &|node| covers(self.name.as_str(), node)).await?;
+        let is_drained = |node: &str| covers(self.name.as_str(), node);
+        let mut left = node::holdings(&self.reading(), |recipe| recipe.obeys_drains, &is_drained).await?;
         left.retain(|holding| !matches!(holding.role, Role::Assigns | Role::Member { available: false }));
         let mut left: Vec<String> = left.iter().map(|it| format!("{} {:?}", it.kind, it.name)).collect();
         left.dedup();

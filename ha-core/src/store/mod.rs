@@ -82,7 +82,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::session::{Client, Shared, admit_data};
 use crate::spi::Operation;
-use crate::stored::{Age, Declaration, Rule, collections};
+use crate::stored::{Age, Declaration, Kind, Rule, collections};
 
 collections! {
     pub(crate) STORED:
@@ -90,7 +90,7 @@ collections! {
 }
 
 /// The first segment of all collections of services. No recipe uses it.
-pub(crate) const LAYOUT: &str = "store";
+pub(crate) const LAYOUT: &str = Kind::Collection.segment();
 
 /// Keeps small data of the service, such as a cursor or a setting. A write can require that a lock
 /// or leadership is still held.

@@ -13,6 +13,7 @@ use crate::engine::{Context, Driver, Engine, Input, Machine, Output};
 use crate::names::Name;
 use crate::session::{Lifetime, Shared};
 use crate::spi::{WatchEvent, WatchTarget};
+use crate::stored::Kind;
 use crate::sync::lock;
 use crate::time::Instant;
 
@@ -41,7 +42,13 @@ pub struct Watch {
 impl Watch {
     pub(crate) fn open(shared: &Arc<Shared>, target: WatchTarget) -> Self {
         Self {
-            engine: Engine::start(shared, "store", Name::internal("store"), State(target), Mutex::default()),
+            engine: Engine::start(
+                shared,
+                Kind::Collection,
+                Name::internal("store"),
+                State(target),
+                Mutex::default(),
+            ),
             has_ended: false,
         }
     }

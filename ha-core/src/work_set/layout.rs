@@ -6,10 +6,11 @@ use super::queues::Queues;
 use crate::names::{Collection, Key, Name};
 use crate::rate::ledger;
 use crate::spi::Conflict;
-use crate::stored::{Age, Content, Declaration, Rule, collections};
+use crate::stored::parts::WorkSetPart;
+use crate::stored::{Age, Content, Declaration, Kind, Rule, collections};
 
 /// The first segment of every collection.
-pub(crate) const KIND: &str = "work";
+pub(crate) const KIND: &str = Kind::WorkSet.segment();
 /// The folder for the items and lists of a work-set with keys.
 const KEYED: &str = "keyed";
 const SETTINGS: &str = "settings";
@@ -19,10 +20,10 @@ const CRASHES: &str = "crashes";
 const LIST: Rule = Rule::PORTABLE.with_unique_names();
 
 collections! {
-    /// With keys, these are below [`KEYED`].
+    /// With keys, these are below [`KEYED`]: see [`OF_KEYED_ITEMS`].
     OF_ITEMS:
-    ITEMS = Declaration::new(KIND, "item", Rule::new(Content::Items));
-    READY = Declaration::new(KIND, "ready", LIST);
+    ITEMS = Declaration::new(KIND, WorkSetPart::Items.segment(), Rule::new(Content::Items));
+    READY = Declaration::new(KIND, WorkSetPart::Ready.segment(), LIST);
     LATER = Declaration::new(KIND, "later", LIST);
     CLAIMS = Declaration::new(KIND, "claim", LIST.named_by_sessions());
     DONE = Declaration::new(KIND, "done", LIST);
@@ -31,7 +32,7 @@ collections! {
 
 collections! {
     OF_QUEUES:
-    TAILS = Declaration::new(KIND, "tail", Rule::PORTABLE).below(KEYED);
+    TAILS = Declaration::new(KIND, WorkSetPart::Tails.segment(), Rule::PORTABLE).below(KEYED);
     PAGES = Declaration::new(KIND, "page", Rule::PORTABLE).below(KEYED);
     WINDOWS = Declaration::new(KIND, "window", Rule::PORTABLE).below(KEYED);
     TURNS = Declaration::new(KIND, "turn", LIST.named_by_sessions()).below(KEYED);
@@ -42,18 +43,17 @@ collections! {
 collections! {
     /// These are the same with and without keys.
     COMMON:
-    TALLIES = Declaration::new(KIND, "tally", LIST.named_by_sessions());
+    TALLIES = Declaration::new(KIND, WorkSetPart::Tallies.segment(), LIST.named_by_sessions());
     CONTROL = Declaration::new(KIND, "control", Rule::PORTABLE.only(&[SETTINGS, CANCELLED, OUTLIVED, CRASHES]));
     LEDGER = Declaration::new(KIND, "rate", ledger::RULE);
     /// PostgreSQL counts the rows that it has yet to flush.
-    OUTBOX = Declaration::new(KIND, "outbox", Rule::new(Content::Local).only(&["rows"]));
+    OUTBOX = Declaration::new(KIND, WorkSetPart::Outbox.segment(), Rule::new(Content::Local).only(&["rows"]));
 }
 
-/// All persistent collections.
-pub(crate) fn stored() -> impl Iterator<Item = Declaration> {
-    let keyed = OF_ITEMS.iter().map(|stored| stored.below(KEYED));
-    [OF_ITEMS, OF_QUEUES, COMMON].into_iter().flatten().copied().chain(keyed)
-}
+const OF_KEYED_ITEMS: [Declaration; OF_ITEMS.len()] = Declaration::all_below(OF_ITEMS, KEYED);
+
+/// The lists of all persistent collections.
+pub(crate) const STORED: &[&[Declaration]] = &[OF_ITEMS, &OF_KEYED_ITEMS, OF_QUEUES, COMMON];
 
 /// Whether `collection`, which belongs to a work-set, is that of its items.
 pub(super) fn has_items(collection: &Collection) -> bool {

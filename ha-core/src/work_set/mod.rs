@@ -91,6 +91,7 @@ use crate::runtime::{Backoff, BoxFuture};
 use crate::session::{Client, Shared, admit_data, closed, unless_stopping};
 use crate::spi::{Entry, Listing, Order, Outcome, Page, Txn, WatchEvent, WatchTarget};
 use crate::store::Watch;
+use crate::stored::Kind;
 use crate::view::View;
 use claim::Ticket;
 use driver::WorkSetCallers;
@@ -185,7 +186,7 @@ impl<T> WorkSet<T> {
     pub(crate) fn new(shared: &Arc<Shared>, name: Name) -> Self {
         let state = || State::new(name.clone(), Process::of(shared), shared.capabilities());
         let make = || (state(), WorkSetCallers::default());
-        let engine = Engine::of(shared, "work-set", &name, make);
+        let engine = Engine::of(shared, Kind::WorkSet, "work-set", &name, make);
         Self { engine, policy: Policy::default(), payload: PhantomData }
     }
 

@@ -11,7 +11,17 @@ from ._items import dead_letter_filter
 from ._values import Duration, span, whole
 
 Kind = Literal[
-    "election", "lock", "group", "partitions", "work-set", "slots", "job", "collection", "node"
+    "election",
+    "lock",
+    "group",
+    "partitions",
+    "work-set",
+    "slots",
+    "job",
+    "registry",
+    "rate-limit",
+    "collection",
+    "node",
 ]
 ItemState = Literal["ready", "delayed", "queued", "claimed", "done", "dead", "cancelled"]
 Report = Optional[dict[str, Any]]
@@ -80,8 +90,18 @@ class Inspector(Handle[M]):
         return await self._report("job", name)
 
     @waits
+    async def registry(self, name: str) -> Report:
+        """The entries of a registry, by node."""
+        return await self._report("registry", name)
+
+    @waits
+    async def rate_limit(self, name: str) -> Report:
+        """The uses of a rate limit, as its latest caller has counted them, and their window."""
+        return await self._report("rate-limit", name)
+
+    @waits
     async def node(self, name: str) -> Report:
-        """The processes of a node, and all that they hold or wait for."""
+        """The processes of a node, and all that they hold, wait for or publish."""
         return await self._report("node", name)
 
     @waits

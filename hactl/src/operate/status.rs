@@ -2,13 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
+use std::time::Duration;
 
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, TypedValueParser};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use ha::inspect::{
     AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LimitedKey, LockInfo, LockKind,
-    NodeInfo, PartitionsInfo, Problem, Report, Role, Share, SlotsInfo, Timestamp, WorkSetInfo,
+    NodeInfo, PartitionsInfo, Problem, RateLimitInfo, RegistryInfo, Report, Role, Share, SlotsInfo,
+    Timestamp, WorkSetInfo,
 };
 use ha::job::LastRun;
 use ha::steer::{Action, Command};
@@ -88,6 +90,10 @@ enum Topic {
     Partitions,
     #[value(alias = "work-set")]
     WorkSets,
+    #[value(alias = "registry")]
+    Registries,
+    #[value(alias = "rate-limit")]
+    RateLimits,
     #[value(alias = "node")]
     Nodes,
 }
@@ -102,6 +108,8 @@ impl Topic {
             Self::Groups => Kind::Group,
             Self::Partitions => Kind::Partitions,
             Self::WorkSets => Kind::WorkSet,
+            Self::Registries => Kind::Registry,
+            Self::RateLimits => Kind::RateLimit,
             Self::Nodes => Kind::Node,
         }
     }
@@ -246,6 +254,8 @@ async fn section(operator: &Operator, topic: Topic, name: Option<&str>) -> Resul
         Topic::Groups => gather(operator, name, async |it| inspect.group(it).await).await,
         Topic::Partitions => gather(operator, name, async |it| inspect.partitions(it).await).await,
         Topic::WorkSets => gather(operator, name, async |it| WorkSet::read(&inspect, it).await).await,
+        Topic::Registries => gather(operator, name, async |it| inspect.registry(it).await).await,
+        Topic::RateLimits => gather(operator, name, async |it| inspect.rate_limit(it).await).await,
         Topic::Nodes if name.is_some() => gather(operator, name, async |it| inspect.node(it).await).await,
         // Node details require reading every recipe, so the full list has only names.
         Topic::Nodes => all_nodes(operator).await,
@@ -511,18 +521,22 @@ impl Rows for PartitionsInfo {
 
 /// Which partitions `member` runs, if it has a limit.
 fn limits_of(member: &ha::group::Member) -> Option<String> {
-    const SHOWN: usize = 3;
-    let names = member.can_run.as_ref().map(|names| {
-        let first = Vec::from_iter(names.iter().take(SHOWN).map(String::as_str)).join(" ");
-        match names.len() {
-            0 => "can run none".to_owned(),
-            1..=SHOWN => format!("can run {first}"),
-            count => format!("can run {first} and {} more", count - SHOWN),
-        }
-    });
+    let names = member.can_run.as_ref().map(|names| format!("can run {}", first_few(names)));
     let limits =
         Vec::from_iter(member.at_most.map(|most| format!("at most {most}")).into_iter().chain(names));
     (!limits.is_empty()).then(|| limits.join(", "))
+}
+
+/// The first three of `names`, and the number of the others.
+fn first_few<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+    const SHOWN: usize = 3;
+    let mut names = names.into_iter();
+    let first = Vec::from_iter(names.by_ref().take(SHOWN).map(String::as_str)).join(" ");
+    match names.count() {
+        0 if first.is_empty() => "none".to_owned(),
+        0 => first,
+        more => format!("{first} and {more} more"),
+    }
 }
 
 /// Both reports on a work-set.
@@ -582,6 +596,44 @@ impl Rows for WorkSet {
     }
 }
 
+impl Rows for RegistryInfo {
+    const KIND: Kind = Kind::Registry;
+    const KEY: &'static str = "registries";
+    const HEADINGS: &'static [&'static str] = &["REGISTRY", "NODE", "ENTRIES"];
+
+    fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
+        for publisher in &self.publishers {
+            table.row(&[&name, &publisher.node, &publisher.entries.len()]);
+        }
+    }
+
+    fn details(&self, _name: &str, table: &mut Table) {
+        for publisher in &self.publishers {
+            for entry in &publisher.entries {
+                let value = entry.text.clone().unwrap_or_else(|| format!("({} bytes)", entry.bytes));
+                table.note(format_args!("{} ({}) {value}", entry.key, publisher.node));
+            }
+        }
+    }
+}
+
+impl Rows for RateLimitInfo {
+    const KIND: Kind = Kind::RateLimit;
+    const KEY: &'static str = "rate_limits";
+    const HEADINGS: &'static [&'static str] = &["RATE-LIMIT", "WINDOW", "USES AT LAST CALL"];
+
+    fn rows(&self, name: &str, _: Timestamp, table: &mut Table) {
+        let window = self.window_ms.map(|millis| {
+            if millis.is_multiple_of(1_000) {
+                output::span(Duration::from_millis(millis))
+            } else {
+                format!("{millis}ms")
+            }
+        });
+        table.row(&[&name, &or_none(window), &self.uses]);
+    }
+}
+
 impl Rows for NodeInfo {
     const KIND: Kind = Kind::Node;
     const KEY: &'static str = "nodes";
@@ -614,6 +666,7 @@ impl Rows for NodeInfo {
                 Role::Assigns => "assigns".into(),
                 Role::Owns(partitions) => format!("owns {}", partitions.len()),
                 Role::Claims(item) => format!("claims {item}"),
+                Role::Publishes(keys) => format!("publishes {}", first_few(keys)),
                 _ => "unknown".into(),
             };
             table.row(&[&holding.node, &holding.kind, &holding.name, &role]);

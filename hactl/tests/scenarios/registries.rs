@@ -1,9 +1,10 @@
-//! `hactl watch` and `hactl render` on a registry.
+//! `hactl watch`, `render` and `status` on a registry.
 
 use std::thread::sleep;
 use std::time::Duration;
 
 use ha::Coordinator;
+use ha::inspect::Kind;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
@@ -13,6 +14,8 @@ crate::scenarios! {
     a_watch_shows_the_entries_of_its_prefix on BOTH,
     a_file_follows_the_entries_and_outlives_the_last_one on BOTH,
     an_outage_takes_no_entry_out_of_a_file on ETCD,
+    status_shows_registries_and_rate_limits on BOTH,
+    status_knows_every_kind_of_recipe on BOTH,
 }
 
 const RENDER: &str = "render t:out --settle 50ms --reload-every 0s --reload 'sh -c \"echo >>reloads\"'";
@@ -41,6 +44,36 @@ impl Publisher {
 
     fn stop(self) {
         self.runtime.block_on(self.node.shutdown(Duration::from_secs(30))).unwrap();
+    }
+}
+
+fn status_shows_registries_and_rate_limits(site: &Site) {
+    let publisher = Publisher::start(site, "a");
+    publisher.publish("models/small", b"10.0.0.1:8000");
+    publisher.publish("models/large", b"\x1b[2J");
+    site.ok("hactl rate acquire mails 10/1h --uses 3");
+    let has_row = |command: &str, row: &str| {
+        let shown = site.ok(command);
+        let has = shown.lines().any(|line| Vec::from_iter(line.split_whitespace()).join(" ") == row);
+        assert!(has && !shown.contains('\x1b'), "`{command}` must show {row:?}:\n{shown}");
+    };
+    has_row("hactl status", "services a 2");
+    has_row("hactl status", "mails 1h 0m 3");
+    has_row("hactl status registries", "services a 2");
+    has_row("hactl status rate-limits", "mails 1h 0m 3");
+    has_row("hactl status services", "models/small (a) 10.0.0.1:8000");
+    has_row("hactl status node a", "a registry services publishes models/large models/small");
+    let status = site.json("status");
+    assert_eq!(status["registries"][0]["publishers"][0]["entries"][1]["text"], "10.0.0.1:8000");
+    assert_eq!(status["rate_limits"][0]["window_ms"], 3_600_000);
+    publisher.stop();
+    site.fails("hactl status registry services", 1, "`hactl status registries` lists");
+}
+
+fn status_knows_every_kind_of_recipe(site: &Site) {
+    // `hactl store` shows the collections.
+    for kind in Kind::ALL.iter().filter(|kind| **kind != Kind::Collection) {
+        site.fails(&format!("hactl status {kind} nothing"), 1, "is not there");
     }
 }
 

@@ -29,6 +29,7 @@ use crate::error::{Error, ErrorKind};
 use crate::names::Name;
 use crate::session::commands::Successor;
 use crate::session::{Grant, Lifetime, LossReason, Shared, span};
+use crate::stored::Kind;
 use crate::sync::lock;
 use crate::token::Token;
 use recorder::Recorder;
@@ -60,14 +61,14 @@ impl Callers {
 
 impl Store {
     fn new(shared: &Arc<Shared>, name: &Name) -> Self {
-        let half = Engine::of(shared, "election half", name, || {
+        let half = Engine::of(shared, Kind::Election, "election half", name, || {
             let keys = Keys::of_half(name);
             let callers = ElectionCallers::new(HALF, &keys);
             // A drain in either store concerns both halves, so `state` obeys it.
             (one_store::State::new(keys, shared.identity().node.clone(), OnDrain::Ignore).for_half(), callers)
         });
         let recorder =
-            Engine::start(shared, "election", name.clone(), Recorder::new(name), Default::default());
+            Engine::start(shared, Kind::Election, name.clone(), Recorder::new(name), Default::default());
         Self { half, recorder, release: Mutex::default() }
     }
 }
@@ -98,10 +99,10 @@ pub(super) fn engine(stores: [&Arc<Shared>; 2], name: &Name) -> Result<Arc<Engin
         };
         (State::new(name.clone(), node.clone(), [random(), random(), random()]), callers)
     };
-    let mut engine = Engine::of(first, "election on two stores", name, make);
+    let mut engine = Engine::of(first, Kind::Election, "election on two stores", name, make);
     if !Arc::ptr_eq(engine.callers.second(), second) {
         let (state, callers) = make();
-        engine = Engine::start(first, "election", name.clone(), state, callers);
+        engine = Engine::start(first, Kind::Election, name.clone(), state, callers);
     }
     for (side, store) in engine.callers.stores.iter().enumerate() {
         store.recorder.callers.get_or_init(|| (Arc::downgrade(&engine), side));

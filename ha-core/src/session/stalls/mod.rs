@@ -26,6 +26,7 @@ use super::events::Event;
 use super::shared::Shared;
 use crate::defects::{Bug, planted};
 use crate::log;
+use crate::stored::Kind;
 use crate::sync::lock;
 use crate::time::{Instant, Timestamp};
 use crate::visible::Visible;
@@ -107,7 +108,7 @@ impl Stalls {
 
     /// Sets the cause and the message of the stall of an election on two stores, or ends it.
     pub(super) fn declare(&self, shared: &Shared, name: &str, stall: Option<(&'static str, String)>) {
-        let recipe = "election";
+        let recipe = Kind::Election.name_in_stalls();
         let mut declared = lock(&self.declared);
         let old = declared.remove(name);
         let since = old.as_ref().map_or_else(|| shared.timestamp(), |old| old.since);

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use super::{Access, Progress, Stall, Subject};
 use crate::error::Error;
 use crate::session::{Listener, Shared, Signal};
+use crate::stored::Kind;
 use crate::sync::lock;
 use crate::time::Instant;
 
@@ -18,11 +19,12 @@ pub(crate) struct Retries {
 }
 
 impl Retries {
-    pub(crate) fn new(shared: &Arc<Shared>, recipe: &'static str, name: &str) -> Arc<Self> {
+    pub(crate) fn new(shared: &Arc<Shared>, kind: Kind, name: &str) -> Arc<Self> {
         let id = shared.next_listener();
         let name = name.to_owned();
         let progress = Mutex::default();
-        let retries = Arc::new(Self { shared: Arc::clone(shared), id, recipe, name, progress });
+        let retries =
+            Arc::new(Self { shared: Arc::clone(shared), id, recipe: kind.name_in_stalls(), name, progress });
         shared.register(id, Arc::<Self>::downgrade(&retries));
         retries
     }

@@ -66,6 +66,7 @@ async fn an_observer_finds_everything_and_all_that_a_node_has(cx: Context) {
     let inspector = operator.inspect();
     for kind in Kind::ALL.iter().filter(|kind| ![Kind::Node, Kind::Job].contains(kind)) {
         assert_eq!(names(&inspector, *kind).await, [kind.to_string()]);
+        assert!(inspector.report(*kind, &kind.to_string()).await.unwrap().found.is_some(), "{kind}");
     }
     assert_eq!(names(&inspector, Kind::Node).await, ["a"]);
     let node = inspector.node("a").await.unwrap().found.unwrap();
@@ -105,6 +106,9 @@ async fn an_unknown_name_is_not_there(cx: Context) {
     assert_eq!(inspector.rate_limit("x").await.unwrap().found, None);
     assert_eq!(inspector.node("x").await.unwrap().found, None);
     assert_eq!(inspector.process("x").await.unwrap().found, None);
+    for kind in Kind::ALL {
+        assert_eq!(inspector.report(*kind, "x").await.unwrap().found, None, "{kind}");
+    }
     refused(inspector.lock("").await, ErrorKind::InvalidInput);
 }
 

@@ -1,7 +1,12 @@
-//! How a recipe declares its persistent collections.
+//! The kinds of recipes, and how each declares its persistent collections.
 //!
 //! A recipe lists them once, with [`collections`], and makes its keys from that list. A move learns from the
-//! same list what a copy does with each entry, so the list of a new recipe goes into `moving/layout.rs`.
+//! same list what a copy does with each entry. It finds the list through `inspect/recipes.rs`.
+
+mod kind;
+pub(crate) mod parts;
+
+pub use kind::Kind;
 
 use crate::names::{Collection, Name};
 use crate::spi::Naming;
@@ -51,6 +56,17 @@ impl Declaration {
     /// The same collection, one level deeper.
     pub(crate) const fn below(self, folder: &'static str) -> Self {
         Self { folder: Some(folder), ..self }
+    }
+
+    /// The `N` collections of `list`, each one level deeper.
+    pub(crate) const fn all_below<const N: usize>(list: &[Self], folder: &'static str) -> [Self; N] {
+        let mut all = [list[0]; N];
+        let mut at = 0;
+        while at < N {
+            all[at] = list[at].below(folder);
+            at += 1;
+        }
+        all
     }
 
     /// The last segment of the path; empty if that is the name of the recipe.
