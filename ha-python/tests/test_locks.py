@@ -216,6 +216,22 @@ def test_the_permits_of_a_semaphore_change_while_it_is_in_use(cluster):
     other.semaphore("runs", 8, weight=8).acquire(PATIENCE).release()
 
 
+def test_a_paused_semaphore_admits_no_caller(cluster):
+    node = cluster.open()
+    node.steer(PATIENCE).pause_semaphore("runs")
+    assert node.semaphore("runs", 2).try_acquire() is None
+    assert node.inspect.lock("runs")["paused"]
+    node.steer(PATIENCE).resume_semaphore("runs")
+    node.semaphore("runs", 2).acquire(PATIENCE).release()
+
+
+def test_an_operator_sees_the_uses_of_a_rate_limit(cluster):
+    node = cluster.open()
+    node.rate_limit("mails", "10/1h").acquire()
+    assert node.inspect.names("rate-limit") == ["mails"]
+    assert node.inspect.rate_limit("mails") == {"uses": 1, "window_ms": 3_600_000}
+
+
 def test_a_timeout_names_its_cause(local):
     one, other = local.open(), local.open()
 

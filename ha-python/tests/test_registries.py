@@ -63,3 +63,12 @@ def test_bad_entries_are_refused_with_their_cause(local):
     with pytest.raises(hatk.Timeout):
         services.wait_until("", lambda view: view.entries, 0.05)
     assert services.entries() == []
+
+
+def test_an_operator_sees_the_entries_of_a_registry_and_of_a_node(cluster):
+    with cluster.connect("one") as node:
+        node.registry("services").publish("api", "1")
+        assert node.inspect.names("registry") == ["services"]
+        [publisher] = node.inspect.registry("services")["publishers"]
+        assert publisher == {"node": "one", "entries": [{"key": "api", "bytes": 1, "text": "1"}]}
+        assert node.inspect.node("one")["holdings"][0]["role"] == {"publishes": ["api"]}

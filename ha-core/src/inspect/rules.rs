@@ -158,7 +158,11 @@ impl Judged for LockInfo {
     const KIND: Kind = Kind::Lock;
 
     fn judge(&self, found: &mut Findings<'_>) {
-        if let Some(holder) = self.holders.first()
+        if self.paused {
+            let holders = counted(self.holders.len() as u64, "holder");
+            let waiters = counted(self.waiters.len() as u64, "waiter");
+            found.add(Cause::Paused, None, format!("is paused, with {holders} and {waiters}"));
+        } else if let Some(holder) = self.holders.first()
             && let Some(waiter) = self.waiters.first()
             && found.has_lasted(waiter.holder.since, LONG_WAIT)
         {

@@ -35,7 +35,7 @@ fn a_share_is_read_back_and_a_mutated_one_never_exceeds_the_permits() {
 fn a_number_of_permits_is_read_back_and_a_mutated_one_is_in_range() {
     fuzz::run(|random| {
         let permits = Some(1 + random.below(MAX_PERMITS as usize) as u32);
-        let record = PermitsRecord { permits, held_up_to: None };
+        let record = PermitsRecord { permits, held_up_to: None, is_paused: random.below(2) == 0 };
         assert_eq!(PermitsRecord::decode(&entry(record.encode())).unwrap(), record);
         match PermitsRecord::decode(&entry(random.mutate(&record.encode()))) {
             Ok(record) => {

@@ -17,6 +17,7 @@ pub(super) enum Obstacle {
     NoAnswer,
     /// The renewals of the session are late, so what the store said last may no longer be true.
     Outage,
+    Paused,
     OwnHolder,
     Holder,
 }
@@ -25,9 +26,10 @@ impl Obstacle {
     /// Corrects the finding of the machine, which does not see the renewals.
     pub(super) fn beside(self, session: Option<Standing>) -> Self {
         match (self, session) {
-            (Self::Holder | Self::NoAnswer, Some(Standing::Suspect { .. } | Standing::Lost(_))) => {
-                Self::Outage
-            }
+            (
+                Self::Holder | Self::Paused | Self::NoAnswer,
+                Some(Standing::Suspect { .. } | Standing::Lost(_)),
+            ) => Self::Outage,
             (obstacle, _) => obstacle,
         }
     }
@@ -52,6 +54,9 @@ impl fmt::Display for Obstacle {
             ),
             Self::Outage => f.write_str(
                 "the lock may be free, but the store does not answer; check the store and the network",
+            ),
+            Self::Paused => f.write_str(
+                "an operator has paused it; wait longer, or resume it with `resume_semaphore` or `hactl permits`",
             ),
             Self::OwnHolder => f.write_str(
                 "it is held by this process; wait longer, or release it first if the waiting task holds it",

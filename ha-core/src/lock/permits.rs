@@ -9,6 +9,9 @@
 //!
 //! A change therefore applies to every request that is sent after it. It never ends a grant: each
 //! holder fitted, together with all older entries, into the number that it has read.
+//!
+//! A pause is stored with the number, and is confirmed with it. It changes no verdict: an admitted entry
+//! keeps its place, and gets its grant when the pause has ended.
 
 use std::sync::Arc;
 
@@ -17,10 +20,11 @@ use super::record::{self, Kind, MAX_PERMITS, PermitsRecord};
 use super::report::{self, LockInfo, LockKind};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
+use crate::log;
 use crate::names::{Key, Name};
 use crate::report::Reading;
 use crate::session::Client;
-use crate::spi::{Change, Entry, Page, Txn, WatchEvent, WatchTarget};
+use crate::spi::{Change, Entry, Page, Stamp, Txn, WatchEvent, WatchTarget};
 
 /// The capacity of a lock, as far as this process knows it.
 #[derive(Clone, Debug)]
@@ -28,6 +32,8 @@ pub(super) struct Permits {
     capacity: Capacity,
     /// The key of the number. Only a semaphore has one.
     key: Option<Key>,
+    /// See [`PermitsRecord::paused_after`].
+    paused_after: Option<u64>,
     /// The tag of the latest request that has shown this number; 0 if none has.
     confirmed_by: u64,
 }
@@ -35,11 +41,20 @@ pub(super) struct Permits {
 impl Permits {
     pub(super) fn new(name: &Name, kind: Kind) -> Self {
         let key = kind.permits().map(|_| record::permits_key(name));
-        Self { capacity: Capacity::of(kind), key, confirmed_by: 0 }
+        Self { capacity: Capacity::of(kind), key, paused_after: None, confirmed_by: 0 }
     }
 
     pub(super) fn capacity(&self) -> Capacity {
         self.capacity
+    }
+
+    pub(super) fn is_paused(&self) -> bool {
+        self.paused_after.is_some()
+    }
+
+    /// Whether a pause keeps the entry with `stamp` from its grant.
+    pub(super) fn holds_back(&self, stamp: &Stamp) -> bool {
+        self.paused_after.is_some_and(|after| stamp.created().as_u64() > after)
     }
 
     pub(super) fn key(&self) -> Option<&Key> {
@@ -82,8 +97,10 @@ impl Permits {
         }
         let record = stored.map(PermitsRecord::decode).transpose().inspect_err(|_| self.doubt())?;
         let set = record.and_then(|record| record.permits);
-        let has_changed = set != self.capacity.set;
+        let paused_after = record.and_then(PermitsRecord::paused_after);
+        let has_changed = set != self.capacity.set || paused_after != self.paused_after;
         self.capacity.set = set;
+        self.paused_after = paused_after;
         self.confirmed_by = if has_changed { tag } else { self.confirmed_by.max(tag) };
         Ok(has_changed)
     }
@@ -120,7 +137,7 @@ pub(crate) fn check(operation: &'static str, name: &Name, permits: u32) -> Resul
         .because(format_args!("a semaphore has 1 to {MAX_PERMITS} permits, not {permits}")))
 }
 
-/// The result of [`set`].
+/// The result of [`adjust`].
 pub(crate) enum Setting {
     Done,
     /// The name is in use as another kind of lock.
@@ -129,34 +146,92 @@ pub(crate) enum Setting {
     Overtaken,
 }
 
-/// Sets the number of permits of the semaphore `name`, or with `None` removes it. The entry stays, without
-/// a number, if reports need it to tell the holders.
-pub(crate) async fn set(client: &Arc<Client>, name: &Name, permits: Option<u32>) -> Result<Setting, Error> {
+/// What an operator changes. The number and the pause are independent of each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Adjustment {
+    Set(u32),
+    Reset,
+    Pause,
+    Resume,
+}
+
+impl Adjustment {
+    fn applied_to(self, record: PermitsRecord) -> PermitsRecord {
+        match self {
+            Self::Set(permits) => PermitsRecord { permits: Some(permits), ..record },
+            Self::Reset => PermitsRecord { permits: None, ..record },
+            Self::Pause => PermitsRecord { is_paused: true, ..record },
+            Self::Resume => PermitsRecord { is_paused: false, ..record },
+        }
+    }
+}
+
+/// Changes the record of the semaphore `name`. It stays, without a number or a pause, if reports need it
+/// to tell the holders.
+pub(crate) async fn adjust(
+    client: &Arc<Client>,
+    name: &Name,
+    adjustment: Adjustment,
+) -> Result<Setting, Error> {
     let reading = Reading::begin(client.shared());
     let key = record::permits_key(name);
     let old = reading.one(&key).await?;
-    if permits.is_none() && old.is_none() {
+    let undoes = matches!(adjustment, Adjustment::Reset | Adjustment::Resume);
+    if undoes && old.is_none() {
         return Ok(Setting::Done);
     }
     let queue = reading.all(&record::queue(name)).await?;
-    // An unreadable number must not keep an operator from replacing it.
-    let before = old.as_ref().and_then(|old| PermitsRecord::decode(old).ok());
+    let before = match old.as_ref().map(PermitsRecord::decode) {
+        // An unreadable number must not keep an operator from replacing it.
+        Some(Err(_)) if matches!(adjustment, Adjustment::Set(_) | Adjustment::Reset) => None,
+        decoded => decoded.transpose()?,
+    };
     let lock = report::describe(&reading, queue.clone(), before)?;
-    if permits.is_some() && lock.as_ref().is_some_and(|lock| !matches!(lock.kind, LockKind::Semaphore(_))) {
+    if !undoes && lock.as_ref().is_some_and(|lock| !matches!(lock.kind, LockKind::Semaphore(_))) {
         return Ok(Setting::NoSemaphore);
     }
     let held_up_to = youngest_holder(lock);
-    let is_needless =
-        permits.is_none() && youngest_holder(report::describe(&reading, queue, None)?) >= held_up_to;
-    let value = PermitsRecord { permits, held_up_to }.encode();
+    let after = PermitsRecord { held_up_to, ..adjustment.applied_to(before.unwrap_or_default()) };
+    let is_needless = after.permits.is_none()
+        && !after.is_paused
+        && youngest_holder(report::describe(&reading, queue, None)?) >= held_up_to;
     let txn = match old {
         Some(old) if is_needless => Txn::new().delete(old.stamp().clone()),
-        Some(_) if before.is_some_and(|before| before.permits == permits) => return Ok(Setting::Done),
-        Some(old) => Txn::new().update(old.stamp().clone(), value),
-        None => Txn::new().create(key, value),
+        Some(_) if before.is_some_and(|it| adjustment.applied_to(it) == it) => return Ok(Setting::Done),
+        Some(old) => Txn::new().update(old.stamp().clone(), after.encode()),
+        None => Txn::new().create(key, after.encode()),
     };
-    let is_done = client.commit(txn.lasting()).await?.is_committed();
-    Ok(if is_done { Setting::Done } else { Setting::Overtaken })
+    let Some(mut done) = client.commit(txn.lasting()).await?.committed() else {
+        return Ok(Setting::Overtaken);
+    };
+    if adjustment == Adjustment::Pause
+        && let Some(stamp) = done.stamps.pop().flatten()
+        && let Err(error) = note_late_holders(client, name, after, stamp).await
+    {
+        log::warn!(%error, "the semaphore is paused, but reports may show its latest holders as waiters");
+    }
+    Ok(Setting::Done)
+}
+
+/// Adds the callers that were admitted between the listing of the queue and the commit of the `pause`.
+/// Otherwise a report would show these holders as waiters.
+async fn note_late_holders(
+    client: &Arc<Client>,
+    name: &Name,
+    pause: PermitsRecord,
+    stamp: Stamp,
+) -> Result<(), Error> {
+    let reading = Reading::begin(client.shared());
+    let mut queue = reading.all(&record::queue(name)).await?;
+    queue.retain(|entry| entry.created() <= stamp.modified());
+    let unpaused = Adjustment::Resume.applied_to(pause);
+    let held_up_to = youngest_holder(report::describe(&reading, queue, Some(unpaused))?);
+    if held_up_to > pause.held_up_to {
+        let value = PermitsRecord { held_up_to, ..pause }.encode();
+        // After a conflict, another operator has changed the record.
+        drop(client.commit(Txn::new().update(stamp, value).lasting()).await?);
+    }
+    Ok(())
 }
 
 /// The revision that has created the entry of the youngest holder.

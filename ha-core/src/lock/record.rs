@@ -175,21 +175,52 @@ impl Record {
     }
 }
 
-/// The number of permits that was set for a semaphore. It overrides the numbers of the callers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// What operators have set for a semaphore: a number that overrides those of the callers, or a pause.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct PermitsRecord {
-    /// `None` after a reset that has left more holders than the callers' number admits.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// `None` for a pause alone, and after a reset that has left more holders than the callers' number
+    /// admits.
     pub(super) permits: Option<u32>,
-    /// The creation revision of the youngest holder when the number was changed. Only reports read it:
-    /// after a lower number, the queue alone does not show who holds permits.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// The creation revision of the youngest holder when the record was changed. After a lower number,
+    /// the queue alone does not show who holds permits. A pause admits no younger entry.
     pub(super) held_up_to: Option<u64>,
+    pub(super) is_paused: bool,
+}
+
+/// The stored form of a [`PermitsRecord`].
+#[derive(Serialize, Deserialize)]
+struct StoredPermits {
+    /// It is 0 during a pause. Earlier releases would ignore `paused`, but they take this number for
+    /// corrupt, and admit no caller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    permits: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    held_up_to: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    paused: Option<StoredPause>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct StoredPause {
+    /// The number that was set, which applies after the pause.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    permits: Option<u32>,
 }
 
 impl PermitsRecord {
     pub(super) fn encode(&self) -> Bytes {
-        serde_json::to_vec(self).unwrap_or_default().into()
+        let Self { permits, held_up_to, is_paused } = *self;
+        let stored = if is_paused {
+            StoredPermits { permits: Some(0), held_up_to, paused: Some(StoredPause { permits }) }
+        } else {
+            StoredPermits { permits, held_up_to, paused: None }
+        };
+        serde_json::to_vec(&stored).unwrap_or_default().into()
+    }
+
+    /// During a pause, the creation revision after which no entry is admitted.
+    pub(super) fn paused_after(self) -> Option<u64> {
+        self.is_paused.then(|| self.held_up_to.unwrap_or(0))
     }
 
     pub(super) fn decode(entry: &Entry) -> Result<Self, Error> {
@@ -198,15 +229,17 @@ impl PermitsRecord {
                 .on(entry.key())
                 .because("this entry is not a valid number of permits; set the number again, or reset it")
         };
-        let record: Self =
+        let stored: StoredPermits =
             serde_json::from_slice(entry.value()).map_err(|error| corrupt().with_source(error))?;
+        let is_paused = stored.paused.is_some();
+        let permits = stored.paused.map_or(stored.permits, |pause| pause.permits);
         let is_in_range = |permits| (1..=MAX_PERMITS).contains(&permits);
-        if !record.permits.map_or(record.held_up_to.is_some(), is_in_range) {
+        if !permits.map_or(is_paused || stored.held_up_to.is_some(), is_in_range) {
             return Err(corrupt());
         }
         // After a move it is a revision of another store. All entries are younger than the copy then.
-        let held_up_to = record.held_up_to.map(|up_to| up_to.min(entry.stamp().modified().as_u64()));
-        Ok(Self { held_up_to, ..record })
+        let held_up_to = stored.held_up_to.map(|up_to| up_to.min(entry.stamp().modified().as_u64()));
+        Ok(Self { permits, held_up_to, is_paused })
     }
 }
 
@@ -291,6 +324,17 @@ mod tests {
     fn a_number_of_permits_out_of_range_is_corrupt() {
         for value in [r#"{"permits":0}"#, r#"{"permits":1000001}"#, "5"] {
             assert_eq!(PermitsRecord::decode(&entry(value.into())).unwrap_err().kind(), ErrorKind::Corrupt);
+        }
+    }
+
+    #[test]
+    fn a_pause_is_stored_with_a_number_that_earlier_releases_refuse() {
+        for (permits, stored) in
+            [(None, r#"{"permits":0,"paused":{}}"#), (Some(4), r#"{"permits":0,"paused":{"permits":4}}"#)]
+        {
+            let record = PermitsRecord { permits, held_up_to: None, is_paused: true };
+            assert_eq!(record.encode(), stored);
+            assert_eq!(PermitsRecord::decode(&entry(stored.into())).unwrap(), record);
         }
     }
 

@@ -29,6 +29,9 @@ pub struct LockInfo {
     /// those of the callers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub permits_are_set: bool,
+    /// Whether the semaphore [is paused](crate::steer::Steering::pause_semaphore).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub paused: bool,
 }
 
 /// The kind of a lock.
@@ -40,7 +43,8 @@ pub enum LockKind {
     Mutex,
     /// Many readers, or one writer.
     RwLock,
-    /// A semaphore with this many permits.
+    /// A semaphore with this many permits. The number is 0 if the store does not know it, which happens
+    /// only to a paused semaphore without callers.
     Semaphore(u32),
 }
 
@@ -95,6 +99,7 @@ pub(super) fn describe(
 ) -> Result<Option<LockInfo>, Error> {
     entries.sort_by_key(Entry::created);
     let held_up_to = set.and_then(|set| set.held_up_to);
+    let is_paused = set.is_some_and(|set| set.is_paused);
     let mut capacity = None;
     let mut holders = Vec::<QueueEntry>::new();
     let mut waiters = Vec::new();
@@ -111,7 +116,7 @@ pub(super) fn describe(
         let capacity = *capacity.get_or_insert_with(|| capacity_of(record.kind(), set));
         used += record.share.weight();
         let fits = match capacity.kind {
-            Kind::Semaphore { .. } => used <= capacity.permits(),
+            Kind::Semaphore { .. } => !is_paused && used <= capacity.permits(),
             _ => holders.first().is_none_or(|first| first.share == Share::Read && share == Share::Read),
         };
         let held_before = Some(entry.created().as_u64()) <= held_up_to;
@@ -120,14 +125,16 @@ pub(super) fn describe(
             QueueEntry { holder: reading.holder(entry, record.node, record.since, record.note), share };
         if holds { holders.push(place) } else { waiters.push(place) }
     }
-    let unused = set.and_then(|set| set.permits).map(|permits| capacity_of(Kind::Semaphore { permits }, set));
+    let unused = set.and_then(|set| set.permits).or(is_paused.then_some(0));
+    let unused = unused.map(|permits| capacity_of(Kind::Semaphore { permits }, set));
     Ok(capacity.or(unused).map(|capacity| {
         let kind = match capacity.kind {
             Kind::Mutex => LockKind::Mutex,
             Kind::RwLock => LockKind::RwLock,
             Kind::Semaphore { permits } => LockKind::Semaphore(capacity.set.unwrap_or(permits)),
         };
-        LockInfo { kind, holders, waiters, permits_are_set: capacity.set.is_some() }
+        let paused = is_paused && capacity.kind.permits().is_some();
+        LockInfo { kind, holders, waiters, permits_are_set: capacity.set.is_some(), paused }
     }))
 }
 

@@ -44,6 +44,7 @@ use crate::session::{Grant, Shared};
 /// * [`set_permits`](crate::steer::Steering::set_permits) changes that number while the semaphore
 ///   is in use. Unless it was set, all users of a name have to pass the same one. A node that passes
 ///   another fails, and the others continue.
+/// * While it [is paused](crate::steer::Steering::pause_semaphore), new callers wait.
 /// * Callers are served in the order in which they queued, and none overtakes another. A caller
 ///   that wants many permits is not starved by those that want few. Calls of one process are served
 ///   in their order.

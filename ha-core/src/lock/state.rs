@@ -257,8 +257,8 @@ impl Machine for State {
             }
         }
         invariant(
-            self.watches.is_empty() || self.entries.iter().any(StoredEntry::is_blocked),
-            "a lock watches the queue only while one of its entries is blocked",
+            self.watches.is_empty() || self.is_kept_waiting(),
+            "a lock has watches only while one of its entries is blocked, or a caller waits in a pause",
         );
         invariant(
             !self.reconciler.is_reconciling() || self.reconciler.is_scan_due() || self.is_scanning(),
@@ -314,6 +314,7 @@ impl State {
         self.confirm_verdicts(out);
         self.grant_admitted(out);
         self.answer_blocked_tries(out);
+        self.answer_paused_tries(out);
         self.leave_surplus();
         if !self.session.is_backing_off() {
             self.send_scan(out);
@@ -360,6 +361,8 @@ impl State {
             Obstacle::Hold(until.saturating_since(now))
         } else if let Some(error) = &self.failure {
             Obstacle::Failure(error.clone())
+        } else if self.permits.is_paused() {
+            Obstacle::Paused
         } else if self.is_contended || self.entries.iter().any(StoredEntry::is_blocked) {
             Obstacle::Holder
         } else {
@@ -885,7 +888,10 @@ impl State {
         }
         while let Some(first) = self.waiters.get(0) {
             let serves_first = |entry: &&mut StoredEntry| {
-                entry.is_admitted() && first.can_use(entry) && entry.share.covers(first.share)
+                entry.is_admitted()
+                    && first.can_use(entry)
+                    && entry.share.covers(first.share)
+                    && !entry.stamp().is_some_and(|stamp| self.permits.holds_back(stamp))
             };
             let Some(entry) = self.entries.iter_mut().find(serves_first) else { return };
             let Some(stamp) = entry.grant(first.value()) else { return };
@@ -937,11 +943,16 @@ impl State {
     /// processes that it may admit (R10). Later entries get their turn when that one is granted.
     fn watch_blockers(&mut self, out: &mut Outputs) {
         let mut wanted = self.watches_of_blockers();
-        if self.entries.iter().any(StoredEntry::is_blocked) {
+        if self.is_kept_waiting() {
             wanted.extend(self.permits.watch_target());
         }
         self.watches.replace(wanted, out);
         self.mirror.close_if_unused(!self.waiters.is_empty(), out);
+    }
+
+    fn is_kept_waiting(&self) -> bool {
+        self.entries.iter().any(StoredEntry::is_blocked)
+            || (self.permits.is_paused() && !self.waiters.is_empty())
     }
 
     fn watches_of_blockers(&self) -> Vec<WatchTarget> {
@@ -1254,6 +1265,14 @@ impl State {
         self.waiters.reject(fails, error, out);
     }
 
+    /// Fails each try once a request that was sent after it has shown a pause.
+    fn answer_paused_tries(&mut self, out: &mut Outputs) {
+        let has_seen_pause = |waiter: &Waiter| self.permits.is_confirmed(waiter.first_tag);
+        if self.permits.is_paused() && self.waiters.contend_tries(0, has_seen_pause, out) {
+            self.lookout.on_contended();
+        }
+    }
+
     /// Reads the number if a verdict or a waiter needs that.
     fn read_permits(&mut self, out: &mut Outputs) {
         if self.permits.key().is_none() {
@@ -1265,7 +1284,10 @@ impl State {
         });
         let oversized = self.waiters.iter().filter(|waiter| !self.permits.capacity().can_hold(waiter.share));
         let looker = self.next_to_queue().filter(|next| self.lookout.must_look(next));
-        let needed = of_verdicts.chain(oversized.chain(looker).map(|waiter| waiter.first_tag)).max();
+        let paused_try =
+            if self.permits.is_paused() { self.waiters.iter().find(|it| it.is_try()) } else { None };
+        let callers = oversized.chain(looker).chain(paused_try);
+        let needed = of_verdicts.chain(callers.map(|waiter| waiter.first_tag)).max();
         if needed.is_some_and(|tag| !self.permits.is_confirmed(tag)) {
             self.send_permits_read(out);
         }

@@ -135,7 +135,7 @@ causes! {
     Retrying = "retrying", Warning;
     /// A work-set has dead letters.
     DeadLetters = "dead-letters", Warning;
-    /// An operator has paused a work-set, a key or a job.
+    /// An operator has paused a work-set, a key, a job or a semaphore.
     Paused = "paused", Notice;
     /// The time of a job has been over for a minute, and no node has begun the run.
     Overdue = "overdue", Critical;

@@ -337,8 +337,9 @@ pub(crate) struct Assertions {
 /// The number of the protocol that this process follows. Raise it with a feature that a process
 /// with a lower number would break, and refuse that feature while such a process is registered.
 ///
-/// With 2, a work-set can have an outage tolerance and limits for its keys.
-const PROTOCOL: u32 = 2;
+/// With 2, a work-set can have an outage tolerance and limits for its keys. With 3, a semaphore can
+/// be paused.
+const PROTOCOL: u32 = 3;
 
 /// The stored value of a registration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

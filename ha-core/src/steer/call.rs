@@ -15,7 +15,7 @@ use crate::election::pair::unpair::{Unpairing, unpair};
 use crate::error::{Effect, Error, ErrorKind};
 use crate::inspect::recipes::Recipe;
 use crate::inspect::{ElectionInfo, Role, node};
-use crate::lock::permits::{self, Setting};
+use crate::lock::permits::Adjustment;
 use crate::log;
 use crate::names::Name;
 use crate::report::{Holder, ProcessInfo, Reading, each};
@@ -32,24 +32,16 @@ use crate::{election, work_set};
 
 /// What a caller asks for.
 pub(super) enum Task {
-    HandOver {
-        to: Option<Name>,
-    },
-    LetGo {
-        kind: Kind,
-        token: Token,
-    },
+    HandOver { to: Option<Name> },
+    LetGo { kind: Kind, token: Token },
     Unpair,
     Drain,
     Undrain,
     Pause,
     Resume,
     DeletePartitions,
-    /// `None` removes the number.
-    SetPermits(Option<u32>),
-    End {
-        session: SessionId,
-    },
+    AdjustPermits(Adjustment),
+    End { session: SessionId },
     Job(super::job::JobTask),
 }
 
@@ -82,7 +74,7 @@ impl<'a> Call<'a> {
             Task::Undrain => self.undo(Kind::Node).await,
             Task::Resume => self.undo(Kind::WorkSet).await,
             Task::DeletePartitions => self.delete_partitions().await,
-            Task::SetPermits(permits) => self.set_permits(permits).await,
+            Task::AdjustPermits(adjustment) => self.adjust_permits(adjustment).await,
             Task::End { session } => self.end(session).await,
             Task::Job(task) => Box::pin(self.steer_job(task)).await,
         }
@@ -353,19 +345,6 @@ impl<'a> Call<'a> {
             }
             None => Ok(self.not_there(kind)),
         }
-    }
-
-    async fn set_permits(&self, number: Option<u32>) -> Result<Answer, Error> {
-        let mut backoff = pauses();
-        let why = loop {
-            match permits::set(&self.client, &self.name, number).await? {
-                Setting::Done => return Ok(Done),
-                Setting::NoSemaphore => break "is in use as another kind of lock",
-                Setting::Overtaken if self.has_time_after(&mut backoff).await => {}
-                Setting::Overtaken => break "keeps getting other numbers from other processes",
-            }
-        };
-        Ok(Refused(format!("{:?} {why}", self.name)))
     }
 
     async fn end(&self, session: SessionId) -> Result<Answer, Error> {

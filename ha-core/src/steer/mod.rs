@@ -9,6 +9,7 @@
 mod call;
 mod job;
 mod partitions;
+mod permits;
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,7 +20,8 @@ use serde::Serialize;
 pub use crate::session::commands::{Action, Command};
 
 use crate::error::{Effect, Error};
-use crate::lock::permits;
+use crate::lock;
+use crate::lock::permits::Adjustment;
 use crate::names::Name;
 use crate::runtime::within;
 use crate::session::{Client, Connection, Kind, Options, Shared, Work, closed};
@@ -227,8 +229,8 @@ impl Steering {
     /// [`MAX_PERMITS`](crate::lock::Semaphore::MAX_PERMITS).
     pub async fn set_permits(&self, semaphore: &str, permits: u32) -> Result<Answer, Error> {
         let name = Name::parse_user("semaphore", semaphore)?;
-        permits::check("set the permits of semaphore", &name, permits)?;
-        self.ask(name, Task::SetPermits(Some(permits))).await
+        lock::permits::check("set the permits of semaphore", &name, permits)?;
+        self.ask(name, Task::AdjustPermits(Adjustment::Set(permits))).await
     }
 
     /// Undoes [`set_permits`](Self::set_permits), so that the callers' number applies again. They then
@@ -237,7 +239,31 @@ impl Steering {
     /// # Errors
     /// As [all commands](Self#errors).
     pub async fn reset_permits(&self, semaphore: &str) -> Result<Answer, Error> {
-        self.ask(Name::parse_user("semaphore", semaphore)?, Task::SetPermits(None)).await
+        self.ask(Name::parse_user("semaphore", semaphore)?, Task::AdjustPermits(Adjustment::Reset)).await
+    }
+
+    /// Stops a semaphore from admitting callers, until it is [resumed](Self::resume_semaphore). Done once
+    /// that is stored.
+    ///
+    /// Holders keep their permits, and waiters keep their places. A try finds no permit. A caller that
+    /// had room before the pause may still get its grant; [reports](crate::inspect::Inspector::lock) show
+    /// it as a holder. The number of permits can be set and reset meanwhile.
+    ///
+    /// Refused if the name is in use as another kind of lock, or while a process of an earlier release is
+    /// connected. If such a process connects later, its calls fail with `Corrupt`.
+    ///
+    /// # Errors
+    /// As [all commands](Self#errors), and `Corrupt` if the stored number is unreadable.
+    pub async fn pause_semaphore(&self, semaphore: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("semaphore", semaphore)?, Task::AdjustPermits(Adjustment::Pause)).await
+    }
+
+    /// Undoes [`pause_semaphore`](Self::pause_semaphore). Done once that is stored, or if there is no pause.
+    ///
+    /// # Errors
+    /// As [`pause_semaphore`](Self::pause_semaphore).
+    pub async fn resume_semaphore(&self, semaphore: &str) -> Result<Answer, Error> {
+        self.ask(Name::parse_user("semaphore", semaphore)?, Task::AdjustPermits(Adjustment::Resume)).await
     }
 
     /// Ends the session of a node that you know to be dead, so that others need not wait for its

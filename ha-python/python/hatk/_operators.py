@@ -219,6 +219,16 @@ class Steering(Handle[M]):
         await self._command(self._steer.command("reset-permits", semaphore))
 
     @waits
+    async def pause_semaphore(self, semaphore: str) -> None:
+        """Stops a semaphore from admitting callers. Holders keep their permits."""
+        await self._command(self._steer.command("pause-semaphore", semaphore))
+
+    @waits
+    async def resume_semaphore(self, semaphore: str) -> None:
+        """Undoes `pause_semaphore`."""
+        await self._command(self._steer.command("resume-semaphore", semaphore))
+
+    @waits
     async def run_job(self, job: str) -> None:
         """Requests one run now, outside the schedule. Returns once a node has started it."""
         await self._command(self._steer.command("run-job", job))

@@ -13,6 +13,7 @@ mod moving;
 mod mysql_schema;
 mod name_file;
 mod partitions;
+mod permits;
 #[cfg(feature = "postgres")]
 mod postgres_schema;
 mod problems;

@@ -391,6 +391,9 @@ impl Rows for LockInfo {
         {
             table.row(&[&name, &format!("is set to {permits}"), &"-", &"-", &"-", &"see `hactl permits`"]);
         }
+        if self.paused {
+            table.row(&[&name, &"is paused", &"-", &"-", &"-", &"see `hactl permits`"]);
+        }
         for (role, places) in [("holds", &self.holders), ("waits", &self.waiters)] {
             for place in places {
                 let role = match place.share {

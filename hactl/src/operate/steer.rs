@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use ha::Token;
 use ha::inspect::{Candidate, ElectionInfo, Kind};
-use ha::lock::Semaphore;
 use ha::steer::{Answer, Steering};
 
-use super::{Operator, is_of};
+use super::{Operator, is_of, permits};
 use crate::failure::{Cause, Failure, Result};
 use crate::settings::{duration, name};
 use crate::{clock, output};
@@ -65,17 +64,8 @@ pub(crate) enum Command {
         #[arg(value_name = "NODE", value_parser = name)]
         machine: String,
     },
-    /// Sets the number of permits of a semaphore for all nodes, also while it is in use
-    Permits {
-        #[arg(value_parser = name)]
-        semaphore: String,
-        /// The number that overrides those of the callers; a lower one takes no permit away
-        #[arg(required_unless_present = "reset", value_parser = permits)]
-        number: Option<u32>,
-        /// Removes the number, so that the callers' own applies again
-        #[arg(long, conflicts_with = "number")]
-        reset: bool,
-    },
+    /// Shows or sets the number of permits of a semaphore for all nodes, or pauses it
+    Permits(permits::Options),
     /// Removes the marker of an election on two stores from this one; stop all of its nodes first
     Unpair {
         #[arg(value_parser = name)]
@@ -138,34 +128,12 @@ impl Command {
                 steering.timeout(wait).drain(&machine).await?
             }
             Self::Undrain { machine } => steering.undrain(&machine).await?,
-            Self::Permits { semaphore, number: Some(number), .. } => {
-                set_permits(operator, &semaphore, number).await?
-            }
-            Self::Permits { semaphore, number: None, .. } => steering.reset_permits(&semaphore).await?,
+            Self::Permits(options) => return options.run(operator).await,
             Self::Unpair { election } => unpair(operator, &election).await?,
             Self::End { machine, .. } => end(operator, &machine).await?,
         };
         report(operator, answer)
     }
-}
-
-fn permits(text: &str) -> std::result::Result<u32, String> {
-    let number = text.trim().parse().ok().filter(|number| (1..=Semaphore::MAX_PERMITS).contains(number));
-    number.ok_or_else(|| format!("a semaphore has 1 to {} permits", Semaphore::MAX_PERMITS))
-}
-
-/// A number can be set before the first use, so a name without users only gives a warning.
-async fn set_permits(operator: &Operator, semaphore: &str, number: u32) -> Result<Answer> {
-    let before = operator.settings.read(operator.node.inspect().lock(semaphore)).await;
-    let answer = operator.node.steer().set_permits(semaphore, number).await?;
-    if before.is_ok_and(|report| {
-        report.found.is_none_or(|lock| lock.holders.is_empty() && lock.waiters.is_empty())
-    }) {
-        tracing::warn!(
-            "no node holds or waits for {semaphore:?} now; if the name is wrong, undo this with --reset"
-        );
-    }
-    Ok(answer)
 }
 
 async fn transfer(

@@ -180,7 +180,7 @@ impl Opened {
         assert_eq!(old.found.unwrap().processes[0].protocol, 0);
 
         let own = inspector.node(self.today.node()).await.unwrap();
-        assert_eq!((own.found.unwrap().processes[0].protocol, own.problems), (2, Vec::new()));
+        assert_eq!((own.found.unwrap().processes[0].protocol, own.problems), (3, Vec::new()));
     }
 
     async fn leaders_and_members(&self, found: &[Stored]) {

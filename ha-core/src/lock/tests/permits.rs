@@ -28,7 +28,7 @@ fn watched_in_queue<const N: u32>(scene: &Scene<Shared<N>>, at: usize) -> Vec<&W
 
 /// Stores a number of permits, where none is set.
 fn set_permits(scene: &mut Three, permits: u32) {
-    let value = PermitsRecord { permits: Some(permits), held_up_to: None }.encode();
+    let value = PermitsRecord { permits: Some(permits), ..PermitsRecord::default() }.encode();
     let txn = Txn::new().create(permits_key(&Name::parse("l").unwrap()), value);
     let operator = scene.store.open(scene.now);
     let now = scene.now;

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use ha_core::inspect::{LockInfo, LockKind, Share};
+use ha_core::inspect::{Cause, LockInfo, LockKind, Share};
 use ha_core::lock::Semaphore;
 use ha_core::spi::{Collection, Txn};
 use ha_core::steer::Answer;
 use ha_core::{Coordinator, ErrorKind};
 use tokio::task::{JoinHandle, JoinSet};
 
-use crate::cases::common::{CUT, counted_node};
+use crate::cases::common::{COLLECTIONS, CUT, counted_node};
 use crate::faults::Fault;
 use crate::fixtures::{Context, Shares, name, poll_once, queue_entries, queued};
 use crate::verbs::{Verbs, refused};
@@ -31,6 +31,11 @@ crate::case::cases! {
     operators_see_all_holders_after_a_reset { guarantee: "G389" }
     a_try_sees_a_higher_number_although_its_own_node_is_full { guarantee: "G389" }
     only_a_semaphore_gets_a_valid_number { guarantee: "G389" }
+    a_pause_keeps_holders_and_the_order_of_waiters { guarantee: "G432" }
+    a_try_fails_in_a_pause_and_succeeds_after_it { guarantee: "G432" }
+    a_pause_and_a_number_do_not_undo_each_other { guarantee: "G432" }
+    a_pause_of_a_busy_semaphore_leaves_no_holder_and_loses_no_caller { guarantee: "G432" }
+    a_pause_is_refused_beside_an_earlier_release { guarantee: "G432", needs: [COLLECTIONS] }
     a_node_with_another_number_fails_no_other { guarantee: "G148" }
     a_crowd_of_callers_never_exceeds_many_permits { guarantee: "G146" }
     a_timeout_blames_a_holder_only_if_there_is_one { guarantee: "G390" }
@@ -43,6 +48,14 @@ async fn inspect(node: &Coordinator) -> LockInfo {
 
 async fn set_permits(node: &Coordinator, permits: u32) {
     assert_eq!(node.steer().set_permits("runs", permits).await.unwrap(), Answer::Done);
+}
+
+async fn pause(node: &Coordinator) {
+    assert_eq!(node.steer().pause_semaphore("runs").await.unwrap(), Answer::Done);
+}
+
+async fn resume(node: &Coordinator) {
+    assert_eq!(node.steer().resume_semaphore("runs").await.unwrap(), Answer::Done);
 }
 
 /// Starts `call` in a task, and waits until it has reached its lock.
@@ -315,8 +328,129 @@ async fn only_a_semaphore_gets_a_valid_number(cx: Context) {
         refused(node.steer().set_permits("runs", permits).await, ErrorKind::InvalidInput);
     }
     let _held = node.mutex("runs").unwrap().acquire().await.unwrap();
-    let answer = node.steer().set_permits("runs", 2).await.unwrap();
-    assert!(matches!(&answer, Answer::Refused(why) if why.contains("another kind of lock")), "{answer}");
+    for answer in [node.steer().set_permits("runs", 2).await, node.steer().pause_semaphore("runs").await] {
+        let answer = answer.unwrap();
+        assert!(matches!(&answer, Answer::Refused(why) if why.contains("another kind of lock")), "{answer}");
+    }
+}
+
+async fn a_pause_keeps_holders_and_the_order_of_waiters(cx: Context) {
+    let operator = cx.operator().await;
+    let judge = cx.session().await;
+    let nodes = [cx.node("holder").await, cx.node("first").await, cx.node("second").await];
+    let acquire = |node: &Coordinator| {
+        let semaphore = node.semaphore("runs", 1).unwrap();
+        begin(async move { semaphore.acquire().await.unwrap() })
+    };
+    let held = acquire(&nodes[0]).await.await.unwrap();
+    let mut first = acquire(&nodes[1]).await;
+    queued(&cx, &*judge, "runs", 2).await;
+    pause(&operator).await;
+    let second = acquire(&nodes[2]).await;
+    queued(&cx, &*judge, "runs", 3).await;
+    assert!(held.is_valid());
+    assert_eq!(inspect(&operator).await.holders.len(), 1);
+    held.release().await.unwrap();
+    cx.not_within("an acquire in a pause", cx.ttl() / 4, &mut first).await;
+    let report = operator.inspect().lock("runs").await.unwrap();
+    assert_eq!(Vec::from_iter(report.problems.iter().map(|it| it.cause)), [Cause::Paused]);
+    let lock = report.found.unwrap();
+    assert_eq!((lock.paused, lock.holders.len(), lock.waiters.len()), (true, 0, 2));
+    resume(&operator).await;
+    let first = cx.within("the first waiter is admitted", 20, first).await.unwrap();
+    assert!(!second.is_finished());
+    first.release().await.unwrap();
+    assert!(cx.within("the second waiter is admitted", 20, second).await.unwrap().is_valid());
+}
+
+async fn a_try_fails_in_a_pause_and_succeeds_after_it(cx: Context) {
+    let node = cx.node("node").await;
+    let semaphore = node.semaphore("runs", 3).unwrap();
+    let try_acquire = async || cx.within("a try is answered", 20, semaphore.try_acquire()).await.unwrap();
+    pause(&node).await;
+    assert!(try_acquire().await.is_none());
+    resume(&node).await;
+    try_acquire().await.unwrap().release().await.unwrap();
+    pause(&node).await;
+    let mut waiters = Vec::new();
+    for _ in 0..5 {
+        let waiting = semaphore.clone();
+        waiters.push(begin(async move { waiting.acquire().await.map(drop) }).await);
+        assert!(try_acquire().await.is_none(), "behind {} waiters", waiters.len());
+    }
+    let error = semaphore.acquire_timeout(cx.ttl() / 4).await.unwrap_err();
+    assert!(error.to_string().contains("has paused it"), "{error}");
+    resume(&node).await;
+    for waiter in waiters {
+        cx.within("a waiter is admitted", 20, waiter).await.unwrap().unwrap();
+    }
+}
+
+async fn a_pause_and_a_number_do_not_undo_each_other(cx: Context) {
+    let node = cx.node("node").await;
+    let state = async || {
+        let lock = inspect(&node).await;
+        (lock.kind, lock.paused)
+    };
+    set_permits(&node, 4).await;
+    pause(&node).await;
+    assert_eq!(state().await, (LockKind::Semaphore(4), true));
+    set_permits(&node, 5).await;
+    assert_eq!(state().await, (LockKind::Semaphore(5), true));
+    resume(&node).await;
+    assert_eq!(state().await, (LockKind::Semaphore(5), false));
+    pause(&node).await;
+    assert_eq!(node.steer().reset_permits("runs").await.unwrap(), Answer::Done);
+    assert_eq!(state().await, (LockKind::Semaphore(0), true));
+    resume(&node).await;
+    assert_eq!(node.inspect().lock("runs").await.unwrap().found, None);
+}
+
+async fn a_pause_of_a_busy_semaphore_leaves_no_holder_and_loses_no_caller(cx: Context) {
+    let operator = cx.operator().await;
+    let grants = Arc::new(AtomicU32::new(0));
+    let mut callers = JoinSet::new();
+    for name in ["a", "b", "c"] {
+        let node = cx.node(name).await;
+        for _ in 0..3 {
+            let node = node.clone();
+            let grants = Arc::clone(&grants);
+            callers.spawn(async move {
+                let semaphore = node.semaphore("runs", 4).unwrap();
+                while let Ok(guard) = semaphore.acquire().await {
+                    grants.fetch_add(1, Ordering::SeqCst);
+                    tokio::time::sleep(Duration::from_millis(3)).await;
+                    drop(guard);
+                }
+            });
+        }
+    }
+    let count = || grants.load(Ordering::SeqCst);
+    for _ in 0..3 {
+        let before = count();
+        cx.until("callers are admitted", 20, async || count() >= before + 20).await;
+        pause(&operator).await;
+        cx.until("the holders leave", 20, async || inspect(&operator).await.holders.is_empty()).await;
+        let before = count();
+        tokio::time::sleep(cx.ttl() / 8).await;
+        assert_eq!(count(), before, "a caller was admitted in a pause");
+        resume(&operator).await;
+    }
+    assert!(callers.try_join_next().is_none(), "a caller has failed");
+}
+
+async fn a_pause_is_refused_beside_an_earlier_release(cx: Context) {
+    let old = cx.node("old").await;
+    let new = cx.node("new").await;
+    let store = cx.session().await;
+    let registration = store.all(&Collection::parse(&["_ha", "nodes", "old"]).unwrap()).await.remove(0);
+    let mut record: serde_json::Value = serde_json::from_slice(registration.value()).unwrap();
+    record["protocol"] = 0.into();
+    store.apply(Txn::new().update(registration.stamp().clone(), record.to_string())).await;
+    let answer = new.steer().pause_semaphore("runs").await.unwrap();
+    assert!(matches!(&answer, Answer::Refused(why) if why.contains("runs on old")), "{answer}");
+    old.shutdown(cx.ttl()).await.unwrap();
+    pause(&new).await;
 }
 
 async fn a_node_with_another_number_fails_no_other(cx: Context) {
