@@ -342,7 +342,7 @@ async fn a_pause_keeps_holders_and_the_order_of_waiters(cx: Context) {
         let semaphore = node.semaphore("runs", 1).unwrap();
         begin(async move { semaphore.acquire().await.unwrap() })
     };
-    let held = acquire(&nodes[0]).await.await.unwrap();
+    let held = nodes[0].semaphore("runs", 1).unwrap().acquire().await.unwrap();
     let mut first = acquire(&nodes[1]).await;
     queued(&cx, &*judge, "runs", 2).await;
     pause(&operator).await;
