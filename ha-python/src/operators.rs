@@ -47,19 +47,7 @@ impl Inspect {
     /// What is known of one thing, or `None`.
     fn report(&self, kind: &str, name: String) -> Result<Operation> {
         let (inspector, kind) = (self.0.get()?.clone(), variant("kind", kind, Kind::ALL)?);
-        Ok(Operation::of(async move {
-            Ok(match kind {
-                Kind::Election => Data::of(inspector.election(&name).await?.found),
-                Kind::Lock => Data::of(inspector.lock(&name).await?.found),
-                Kind::Group => Data::of(inspector.group(&name).await?.found),
-                Kind::Partitions => Data::of(inspector.partitions(&name).await?.found),
-                Kind::WorkSet => Data::of(inspector.work_set(&name).await?.found),
-                Kind::Slots => Data::of(inspector.slots(&name).await?.found),
-                Kind::Job => Data::of(inspector.job(&name).await?.found),
-                Kind::Node => Data::of(inspector.node(&name).await?.found),
-                _ => Data::of(()),
-            })
-        }))
+        Ok(Operation::of(async move { Ok(Data::of(inspector.report(kind, &name).await?.found)) }))
     }
 
     fn items(&self, name: String, state: Option<&str>, after: Option<String>) -> Result<Operation> {
@@ -152,6 +140,8 @@ impl Steer {
                 Command::Pause => steering.pause(&name).await,
                 Command::Resume => steering.resume(&name).await,
                 Command::ResetPermits => steering.reset_permits(&name).await,
+                Command::PauseSemaphore => steering.pause_semaphore(&name).await,
+                Command::ResumeSemaphore => steering.resume_semaphore(&name).await,
                 Command::RunJob => steering.run_job(&name).await,
                 Command::PauseJob => steering.pause_job(&name).await,
                 Command::ResumeJob => steering.resume_job(&name).await,
@@ -171,6 +161,8 @@ enum Command {
     Pause,
     Resume,
     ResetPermits,
+    PauseSemaphore,
+    ResumeSemaphore,
     RunJob,
     PauseJob,
     ResumeJob,
@@ -186,6 +178,8 @@ impl Command {
         Self::Pause,
         Self::Resume,
         Self::ResetPermits,
+        Self::PauseSemaphore,
+        Self::ResumeSemaphore,
         Self::RunJob,
         Self::PauseJob,
         Self::ResumeJob,

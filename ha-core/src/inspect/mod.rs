@@ -7,6 +7,7 @@ mod gauges;
 pub(crate) mod node;
 mod partition_rules;
 mod problems;
+pub(crate) mod recipes;
 #[cfg(feature = "metrics")]
 mod recording;
 mod rules;
@@ -23,6 +24,8 @@ pub use crate::group::report::GroupInfo;
 pub use crate::job::report::JobInfo;
 pub use crate::lock::report::{LockInfo, LockKind, QueueEntry, Share};
 pub use crate::partition::report::{Assignment, NamesInfo, PartitionsInfo};
+pub use crate::rate::report::RateLimitInfo;
+pub use crate::registry::report::{Publisher, RegistryEntry, RegistryInfo};
 pub use crate::report::{
     AsOf, Cause, EntryInfo, Holder, Paged, Problem, ProcessInfo, Report, Severity, TaskInfo, TaskState,
 };
@@ -48,10 +51,11 @@ use crate::runtime::Feed;
 use crate::session::Shared;
 use crate::spi::{CollectionPage, Order, Page};
 use crate::work_set::DeadLetterFilter;
-use crate::{election, group, job, lock, partition, slots, work_set};
+use crate::{election, group, job, lock, partition, rate, registry, slots, work_set};
+use recipes::Recipe;
 use rules::Judged;
 
-/// Shows every election, lock, group, work-set and node of a namespace, and each in detail.
+/// Shows every recipe and every node of a namespace, and each in detail.
 ///
 /// Cheap to clone. Get one from [`Coordinator::inspect`](crate::Coordinator::inspect), which also
 /// works on an observer.
@@ -115,6 +119,17 @@ impl Inspector {
     #[must_use]
     pub fn names(&self, kind: Kind) -> Names {
         Names { shared: Arc::clone(&self.shared), page: kind.first_page() }
+    }
+
+    /// The report on a thing of any kind as JSON, for a tool that shows all kinds alike.
+    ///
+    /// It has the fields of the method for that kind, such as [`lock`](Self::lock). Of a
+    /// [`collection`](Self::collection) it has the first thousand entries.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn report(&self, kind: Kind, name: &str) -> Result<Report<Option<serde_json::Value>>, Error> {
+        (Recipe::of(kind).report)(self, name).await
     }
 
     /// The leader, the candidates, and the latest terms with how each one ended.
@@ -223,7 +238,30 @@ impl Inspector {
         judged(&reading, &name, found).await
     }
 
-    /// The processes named `name` or `<name>/…`, and all that they hold or wait for.
+    /// The entries of a registry, by node. It reads their values too.
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn registry(&self, name: &str) -> Result<Report<Option<RegistryInfo>>, Error> {
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("registry", name)?;
+        let found = registry::report::read(&reading, &name).await?;
+        reading.report_on(Kind::Registry, &name, found).await
+    }
+
+    /// The uses of a rate limit, as its latest caller has counted them. It exists from its first use
+    /// until it is [reset](crate::rate::RateLimit::reset).
+    ///
+    /// # Errors
+    /// As [all reports](Self#errors).
+    pub async fn rate_limit(&self, name: &str) -> Result<Report<Option<RateLimitInfo>>, Error> {
+        let reading = Reading::begin(&self.shared);
+        let name = Name::parse_user("rate limit", name)?;
+        let found = rate::report::read(&reading, &name).await?;
+        reading.report_on(Kind::RateLimit, &name, found).await
+    }
+
+    /// The processes named `name` or `<name>/…`, and all that they hold, wait for or publish.
     ///
     /// The store has no index by node, so this reads every recipe of the namespace. Like
     /// [`names`](Self::names), it needs a backend that lists collections.

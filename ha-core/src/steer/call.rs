@@ -14,8 +14,9 @@ use super::pair::{out_of_reach, refuse_without_failover};
 use crate::defects::{Bug, planted};
 use crate::election::report::NoFailover;
 use crate::error::{Effect, Error, ErrorKind};
+use crate::inspect::recipes::Recipe;
 use crate::inspect::{Role, node};
-use crate::lock::permits::{self, Setting};
+use crate::lock::permits::Adjustment;
 use crate::log;
 use crate::names::Name;
 use crate::report::{Holder, ProcessInfo, Reading};
@@ -28,28 +29,20 @@ use crate::session::{Client, Kind, Shared};
 use crate::spi::{Naming, SessionId, Stamp, Txn};
 use crate::token::Token;
 use crate::visible::first_few;
-use crate::{election, slots, work_set};
+use crate::{election, work_set};
 
 /// What a caller asks for.
 pub(super) enum Task {
-    HandOver {
-        to: Option<Name>,
-    },
-    LetGo {
-        kind: Kind,
-        token: Token,
-    },
+    HandOver { to: Option<Name> },
+    LetGo { kind: Kind, token: Token },
     Unpair,
     Drain,
     Undrain,
     Pause,
     Resume,
     DeletePartitions,
-    /// `None` removes the number.
-    SetPermits(Option<u32>),
-    End {
-        session: SessionId,
-    },
+    AdjustPermits(Adjustment),
+    End { session: SessionId },
     Job(super::job::JobTask),
 }
 
@@ -82,7 +75,7 @@ impl<'a> Call<'a> {
             Task::Undrain => self.undo(Kind::Node).await,
             Task::Resume => self.undo(Kind::WorkSet).await,
             Task::DeletePartitions => self.delete_partitions().await,
-            Task::SetPermits(permits) => self.set_permits(permits).await,
+            Task::AdjustPermits(adjustment) => self.adjust_permits(adjustment).await,
             Task::End { session } => self.end(session).await,
             Task::Job(task) => Box::pin(self.steer_job(task)).await,
         }
@@ -139,29 +132,18 @@ impl<'a> Call<'a> {
     async fn let_go(&self, kind: Kind, token: Token) -> Result<Answer, Error> {
         let reading = self.reading();
         let name = &self.name;
-        let holders: Option<Vec<Holder>> = match kind {
-            Kind::Election | Kind::Job => {
-                let info = election::report::read(&reading, kind, name).await?;
-                if let Some(refusal) = info.as_ref().and_then(|info| self.refuse_to_let_go(info)) {
-                    return Ok(refusal);
-                }
-                info.map(|it| Vec::from_iter(it.leader))
-            }
-            Kind::Lock => {
-                let info = crate::lock::report::read(&reading, name).await?;
-                info.map(|info| info.holders.into_iter().map(|place| place.holder).collect())
-            }
-            Kind::Slots => {
-                let info = slots::report::read(&reading, name).await?;
-                info.map(|info| info.holders.into_values().collect())
-            }
-            _ => {
-                return Ok(Refused(
-                    "only locks, slots, jobs and elections are let go; drain the node instead".into(),
-                ));
-            }
+        let Some(read_holders) = Recipe::of(kind).holders else {
+            return Ok(Refused(
+                "only locks, slots, jobs and elections are let go; drain the node instead".into(),
+            ));
         };
-        let Some(holders) = holders else { return Ok(self.not_there(kind)) };
+        if kind == Kind::Election
+            && let Some(info) = election::report::read(&reading, kind, name).await?
+            && let Some(refusal) = self.refuse_to_let_go(&info)
+        {
+            return Ok(refusal);
+        }
+        let Some(holders) = read_holders(&reading, name).await? else { return Ok(self.not_there(kind)) };
         let Some(holder) = holders.iter().find(|holder| holder.token == token) else {
             return Ok(Refused(format!("no holder of {kind} {name:?} has the token {token}; look again")));
         };
@@ -255,9 +237,8 @@ impl<'a> Call<'a> {
             return Ok(None);
         }
         // List the holdings only now. A process that has not confirmed could take more afterwards.
-        let kinds = [Kind::Election, Kind::Job, Kind::Slots, Kind::Group, Kind::Partitions, Kind::WorkSet];
-        let mut left =
-            node::holdings(&self.reading(), &kinds, &|node| covers(self.name.as_str(), node)).await?;
+        let is_drained = |node: &str| covers(self.name.as_str(), node);
+        let mut left = node::holdings(&self.reading(), |recipe| recipe.obeys_drains, &is_drained).await?;
         left.retain(|holding| !matches!(holding.role, Role::Assigns | Role::Member { available: false }));
         let mut left: Vec<String> = left.iter().map(|it| format!("{} {:?}", it.kind, it.name)).collect();
         left.dedup();
@@ -347,19 +328,6 @@ impl<'a> Call<'a> {
             }
             None => Ok(self.not_there(kind)),
         }
-    }
-
-    async fn set_permits(&self, number: Option<u32>) -> Result<Answer, Error> {
-        let mut backoff = pauses();
-        let why = loop {
-            match permits::set(&self.client, &self.name, number).await? {
-                Setting::Done => return Ok(Done),
-                Setting::NoSemaphore => break "is in use as another kind of lock",
-                Setting::Overtaken if self.has_time_after(&mut backoff).await => {}
-                Setting::Overtaken => break "keeps getting other numbers from other processes",
-            }
-        };
-        Ok(Refused(format!("{:?} {why}", self.name)))
     }
 
     async fn end(&self, session: SessionId) -> Result<Answer, Error> {

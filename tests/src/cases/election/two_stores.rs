@@ -65,7 +65,7 @@ impl<'a> Stores<'a> {
 
     /// The store in memory stands for one that is shared like the first.
     fn builder(&self, node: &str) -> CoordinatorBuilder {
-        let scope = self.cx.backend().capabilities().scope;
+        let scope = self.cx.connect().1.capabilities().scope;
         let backend = with_capabilities(self.memory.clone(), |it| it.scope = scope);
         self.cx.builder_on(backend, node).ttl(self.cx.ttl())
     }
@@ -576,7 +576,7 @@ async fn two_coordinators_that_are_no_pair_are_refused(cx: Context) {
     let error = refused(node.election_on_two_stores(NAME, &other), ErrorKind::InvalidInput);
     assert!(error.to_string().contains("with one node name"), "{error}");
 
-    let is_shared = cx.backend().capabilities().scope > Scope::Threads;
+    let is_shared = cx.connect().1.capabilities().scope > Scope::Threads;
     let scope = if is_shared { Scope::Threads } else { Scope::Hosts };
     let unlike = with_capabilities(Arc::new(MemoryBackend::new()), |it| it.scope = scope);
     let unlike = cx.builder_on(unlike, "a").connect().await.in_time();
