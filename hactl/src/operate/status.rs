@@ -211,7 +211,7 @@ async fn connect_to_second_store(operator: &Operator, options: &Options) -> Resu
     let Some(url) = &options.second_url else { return Ok(()) };
     let settings =
         SecondStore::parse(url, options.second_password_file.clone())?.settings(&operator.settings)?;
-    match settings.connect(&settings::Role::Observer).await {
+    match settings.connect(&settings::Role::Observer).await.map_err(Failure::from) {
         Ok(node) => drop(operator.second_store.set(node)),
         Err(failure) if failure.cause == Cause::Unreachable => {
             tracing::warn!("showing only the first store, since the second one is away: {failure}");
