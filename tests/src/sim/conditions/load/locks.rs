@@ -136,21 +136,30 @@ impl Node<Caller> {
     }
 
     async fn change_the_number(&self) {
+        let steering = self.own.coordinator.steer();
+        let pauses = self.plan.options.one_in(2, "semaphore pauses");
         let mut number = LARGE;
         while self.goes_on() {
             self.exceptions.add(Exception::PermitsSet(number));
-            self.own.load.referee().begin_change(number.into());
-            let answer = self.own.coordinator.steer().set_permits(NAME, number).await;
-            if !matches!(answer, Ok(Answer::Done)) {
-                self.own
-                    .load
-                    .referee()
-                    .violation(format!("{AGREEING_CALLS_SUCCEED}: cannot set the permits: {answer:?}"));
+            self.change_to(number, steering.set_permits(NAME, number)).await;
+            if pauses {
+                self.change_to(0, steering.pause_semaphore(NAME)).await;
+                self.change_to(number, steering.resume_semaphore(NAME)).await;
             }
-            self.own.load.referee().end_change(self.world.now());
-            self.rest(1_000, 2_500).await;
             number = self.one_of(&[2, 6, LARGE, 2 * LARGE]);
         }
+    }
+
+    /// Runs a `command` after which `number` permits are in force, and leaves it at that for a while.
+    async fn change_to(&self, number: u32, command: impl Future<Output = Result<Answer, Error>>) {
+        self.own.load.referee().begin_change(number.into());
+        let answer = command.await;
+        if !matches!(answer, Ok(Answer::Done)) {
+            let violation = format!("{AGREEING_CALLS_SUCCEED}: cannot change the permits: {answer:?}");
+            self.own.load.referee().violation(violation);
+        }
+        self.own.load.referee().end_change(self.world.now());
+        self.rest(1_000, 2_500).await;
     }
 
     /// Lets calls time out on a mutex that only this node uses.

@@ -96,7 +96,9 @@ impl Referee {
     }
 
     pub(super) fn may_be_too_heavy(&self, weight: u64, now: u64) -> bool {
-        self.room.recent(now).any(|number| number < weight)
+        // A pause counts as the number 0, and keeps the one before it.
+        let kept = self.room.numbers.iter().map(|(number, _)| *number).rfind(|number| *number > 0);
+        self.room.recent(now).chain(kept).any(|number| (1..weight).contains(&number))
     }
 
     // Callers -------------------------------------------------------------------------------------
