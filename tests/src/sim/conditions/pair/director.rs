@@ -13,6 +13,7 @@ use ha_core::steer::Answer;
 use ha_core::{Coordinator, Error, Token};
 
 use super::referee::Term;
+use super::scenes::drain_through_lost_store;
 use super::{Ends, NAME, Node, Pair};
 use crate::sim::counters::Counter;
 use crate::sim::exceptions::Exception;
@@ -59,8 +60,8 @@ impl Director {
         self.until_well(&operators).await?;
         (0..2).for_each(|store| self.pair.server(store).memory().faults().record());
         self.keep_out_strangers().await?;
-        for _ in 0..2 {
-            self.outage(&operators).await?;
+        for is_last in [false, true] {
+            self.outage(&operators, is_last).await?;
         }
         match self.below(3) {
             0 => self.revive_a_fence(&operators).await?,
@@ -82,6 +83,7 @@ impl Director {
         self.heal();
         // Late messages, frozen processes and restarts take a while.
         self.sleep(self.cluster.plan.conditions.slow_max + self.ttl() * 4).await;
+        self.undo_revived_drains(&operators).await;
         if self.until_well(&operators).await.is_err() && self.is_beyond_repair() {
             self.unpair(&operators).await?;
         }
@@ -183,7 +185,7 @@ impl Director {
     }
 
     /// Takes one store from the leader or from all nodes, and expects the term to go on.
-    async fn outage(&self, operators: &[Coordinator; 2]) -> Result<(), Violation> {
+    async fn outage(&self, operators: &[Coordinator; 2], is_last: bool) -> Result<(), Violation> {
         let term = self.until_well(operators).await?;
         let away = self.below(2);
         let victims = if self.below(2) == 0 { self.nodes() } else { vec![term.node.clone()] };
@@ -201,12 +203,14 @@ impl Director {
         };
         has_lasted("in")?;
         self.check_reports(&term, &operators[1 - away]).await?;
-        self.look_through_lost_store(&term, operators, away).await?;
+        self.inspect_through_lost_store(&term, operators, away).await?;
         self.cluster.world.crash(rival.process.node);
         self.sleep(self.ttl() * 2).await;
         match self.below(4) {
             0 => self.roll_back(away),
             1 => self.empty(away).await,
+            // The rollback of a later outage could bring this drain back.
+            _ if is_last => drain_through_lost_store(&term, &operators[away]).await?,
             _ => {}
         }
         // Only the leader can restore a marker now.
@@ -314,6 +318,14 @@ impl Director {
         self.cluster.counters.add(Counter::StoreEmptied);
         self.note_loss(store);
         drop(self.pair.server(store).empty(self.ttl()).await);
+    }
+
+    async fn undo_revived_drains(&self, operators: &[Coordinator; 2]) {
+        for operator in operators {
+            for drain in operator.inspect().commands().await.map(|it| it.found).unwrap_or_default() {
+                drop(operator.steer().undrain(&drain.name).await);
+            }
+        }
     }
 
     fn has_marker(&self, store: usize) -> bool {

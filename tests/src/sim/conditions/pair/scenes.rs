@@ -71,8 +71,8 @@ impl Director {
         self.until_well(operators).await.map(drop)
     }
 
-    /// Inspects and drains the leader of `term` through the store that it has lost.
-    pub(super) async fn look_through_lost_store(
+    /// Reads both stores, beginning with the one that the leader of `term` has lost.
+    pub(super) async fn inspect_through_lost_store(
         &self,
         term: &Term,
         operators: &[Coordinator; 2],
@@ -86,14 +86,19 @@ impl Director {
                 term.grant
             ));
         }
-        let steering = operators[away].steer().even_if_absent().even_without_failover();
-        let steering = steering.timeout(Duration::from_millis(500));
-        let name = &term.node.process.name;
-        if steering.drain(name).await.is_ok_and(|answer| answer == Answer::Done) {
-            return Err(format!("{COMMANDS_TELL_THE_TRUTH}: {name} leads, and its drain is done"));
-        }
-        steering.undrain(name).await.map(drop).map_err(|error| error.to_string())
+        Ok(())
     }
+}
+
+/// Drains the leader of `term` through the store that it has lost, and undoes that.
+pub(super) async fn drain_through_lost_store(term: &Term, operator: &Coordinator) -> Result<(), Violation> {
+    let steering = operator.steer().even_if_absent().even_without_failover();
+    let steering = steering.timeout(Duration::from_millis(500));
+    let name = &term.node.process.name;
+    if steering.drain(name).await.is_ok_and(|answer| answer == Answer::Done) {
+        return Err(format!("{COMMANDS_TELL_THE_TRUTH}: {name} leads, and its drain is done"));
+    }
+    steering.undrain(name).await.map(drop).map_err(|error| error.to_string())
 }
 
 fn on_both(operators: &[Coordinator; 2], first: usize) -> Inspector {
