@@ -117,18 +117,30 @@ impl Add {
 
     async fn add_all(&self, operator: &Operator, work: &WorkSet<JsonText>, mut lines: Lines) -> Result<()> {
         let (new, known) = (Cell::new(0), Cell::new(0));
+        // A page takes several commits, and an error does not say how many of them were applied.
+        let in_doubt = Cell::new(0);
         let steps = async {
             while let Some(page) = next_page(&mut lines).await {
                 let page: Vec<_> =
                     page.into_iter().map(|line| Ok(self.item(line?))).collect::<Result<_>>()?;
-                let added = operator.settings.write(work.add_all(page)).await?;
+                let count = page.len();
+                let added = operator.settings.write(work.add_all(page)).await.inspect_err(|failure| {
+                    in_doubt.set(if failure.cause == Cause::Unknown { count } else { 0 });
+                })?;
                 let fresh = added.iter().filter(|added| added.is_new()).count();
                 new.set(new.get() + fresh);
                 known.set(known.get() + added.len() - fresh);
             }
             Ok(())
         };
-        self.report(steps, || format!("{} new items and {} known ones", new.get(), known.get())).await?;
+        let done = || {
+            let confirmed = format!("{} new items and {} known ones", new.get(), known.get());
+            match in_doubt.get() {
+                0 => confirmed,
+                count => format!("{confirmed}, plus an unknown part of the next {count}"),
+            }
+        };
+        self.report(steps, done).await?;
         let (new, known) = (new.get(), known.get());
         operator.show(json!({ "new": new, "known": known }), format_args!("{new} new, {known} known"))
     }
