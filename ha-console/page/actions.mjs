@@ -15,11 +15,19 @@ import { badge, card, faint, table } from "./parts.mjs";
  * @property {string} title
  * @property {string[]} effects What will happen.
  * @property {string} done The message shown on success.
+ * @property {(detail: string) => string} [doneExcept] Replaces it if a detail needs attention.
  * @property {object} request
  * @property {boolean} [isDrastic]
  */
 
-/** @typedef {{action: Action, at: number, answer: keyof typeof ANSWERS, detail?: string | null}} Attempt */
+/**
+ * @typedef {object} Attempt
+ * @property {Action} action
+ * @property {number} at
+ * @property {keyof typeof ANSWERS} answer
+ * @property {string | null} [detail]
+ * @property {boolean} [can_confirm] Whether the action was refused only because no node could take over.
+ */
 
 /** @type {Record<"pending" | "done" | "refused" | "unknown", [Tone, string]>} */
 const ANSWERS = {
@@ -156,26 +164,39 @@ async function perform(action) {
   );
   if (status === 401) sessionStorage.removeItem(TOKEN);
   lookAgain();
-  // Any outcome other than "done" needs attention, even if its dialog has been closed.
-  const isWanted = showing === attempt || (!dialog.open && attempt.answer !== "done");
+  // Any outcome other than a plain "done" needs attention, even if its dialog has been closed.
+  const isWanted = showing === attempt || (!dialog.open && answerOf(attempt)[0] !== "good");
   if (isWanted && status === 401) askForToken(action, body.error);
   else if (isWanted) show(attempt);
 }
 
 /** @param {Attempt} attempt */
 function show(attempt) {
+  const { action, can_confirm: canConfirm } = attempt;
   const content = h(
     "div.outcome",
     { role: "status" },
-    badge(...ANSWERS[attempt.answer]),
+    badge(...answerOf(attempt)),
     h("p", null, explain(attempt)),
+    canConfirm && h("p", null, "If you continue, the term ends, and no node leads until one can take over."),
   );
-  open(attempt.action.title, content, closeButton("Close"), () => dialog.close());
+  const confirmed = { ...action, request: { ...action.request, without_failover: true } };
+  const buttons = [
+    closeButton("Close"),
+    canConfirm && h("button.drastic", null, "Continue without failover"),
+  ];
+  open(action.title, content, buttons, () => (canConfirm ? perform(confirmed) : dialog.close()));
   showing = attempt;
+}
+
+/** @type {(attempt: Attempt) => [Tone, string]} */
+function answerOf({ action, answer, detail }) {
+  return answer === "done" && detail && action.doneExcept ? ["warn", "Done"] : ANSWERS[answer];
 }
 
 /** @param {Attempt} attempt */
 function explain({ action, answer, detail }) {
+  if (answer === "done" && detail && action.doneExcept) return `${action.doneExcept(detail)}.`;
   return {
     pending: "The console waits up to 30 s for the nodes. The action continues if you close this.",
     done: `${action.done}${detail ? ` (${detail})` : ""}.`,
@@ -190,7 +211,7 @@ export function attemptsCard() {
   const columns = [
     ["Time", ({ at }) => faint(clock(at)), "extra"],
     ["Action", ({ action }) => action.title],
-    ["Answer", ({ answer }) => badge(...ANSWERS[answer])],
+    ["Answer", (attempt) => badge(...answerOf(attempt))],
     ["Details", explain, "extra"],
   ];
   return (

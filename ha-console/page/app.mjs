@@ -19,6 +19,8 @@ import * as locks from "./views/locks.mjs";
 import * as nodes from "./views/nodes.mjs";
 import { overview } from "./views/overview.mjs";
 import * as partitions from "./views/partitions.mjs";
+import * as rateLimits from "./views/rate-limits.mjs";
+import * as registries from "./views/registries.mjs";
 import * as slots from "./views/slots.mjs";
 import { timeline } from "./views/timeline.mjs";
 import * as workSets from "./views/work-sets.mjs";
@@ -33,10 +35,13 @@ const VIEWS = {
   job: jobs,
   group: groups,
   slots,
+  registry: registries,
+  "rate-limit": rateLimits,
 };
 
 /** The minimum time between redraws, in milliseconds, unless the user acts. */
 const REDRAW = 200;
+const WRONG_TOKEN = "The token of this tab was wrong, or is out of date.";
 const THEME = "ha-console-theme";
 
 const root = /** @type {HTMLElement} */ (document.querySelector("#app"));
@@ -58,15 +63,15 @@ function draw() {
 
 function drawPage() {
   if (connection.needsToken) {
-    const text = "This console needs its token. Open the link that it has printed, or ";
+    const why = connection.hadWrongToken ? WRONG_TOKEN : "This console needs its token.";
+    const text = `${why} Open the link that the console has printed, or `;
     const button = h("button.primary", { onclick: () => askForToken() }, "Log in");
     return render(root, h("main", null, empty(text, button)));
   }
   if (!platform) {
-    const text = connection.failure
-      ? `The console does not respond (${connection.failure}). This page keeps trying.`
-      : "Connecting…";
-    return render(root, h("main", null, empty(text)));
+    const { failure, isUnavailable } = connection;
+    const why = isUnavailable ? `Not ready: ${failure}` : `The console does not respond (${failure})`;
+    return render(root, h("main", null, empty(failure ? `${why}. This page keeps trying.` : "Connecting…")));
   }
   const { path, name } = route();
   const [kind, found] = [ALL_KINDS.find((it) => KINDS[it].path === path), findings()];
@@ -77,7 +82,9 @@ function drawPage() {
     { key: `${path}/${name}`, class: isStale && kind && "stale" },
     view(kind, found),
   );
-  render(root, topBar(), navigation(path, found), h("main", { tabindex: -1 }, notice(), content));
+  const isLoggedOut = connection.hadWrongToken && platform.last.allows_changes;
+  const banners = [notice(), isLoggedOut && banner("You are not logged in.", WRONG_TOKEN)];
+  render(root, topBar(), navigation(path, found), h("main", { tabindex: -1 }, banners, content));
   const problems = found.filter(needsAttention).length;
   const title = name || (kind ? KINDS[kind].title : path && "Timeline") || "Overview";
   document.title = visible(`${problems > 0 ? `(${problems}) ` : ""}${title} · ${platform.last.namespace}`);
@@ -172,6 +179,9 @@ function notice() {
       h("small", null, problem),
     ]);
   }
+  if (knowledge("problems") === "unknown") {
+    return banner("The console cannot check for problems.", h("small", null, frame.check.problem));
+  }
   return (
     isRecovering &&
     banner(
@@ -210,7 +220,7 @@ function onKey(event) {
   const paths = new Map([
     ["o", ""],
     ["t", "timeline"],
-    ...ALL_KINDS.map((kind) => /** @type {const} */ ([kind[0], KINDS[kind].path])),
+    ...ALL_KINDS.map((kind) => /** @type {const} */ ([KINDS[kind].key, KINDS[kind].path])),
   ]);
   const path = lastKey === "g" ? paths.get(key) : undefined;
   lastKey = path === undefined ? key : "";

@@ -1,31 +1,40 @@
-// Collects the problems of all objects to answer "is all well?". The rules are in `ha-core`.
+// Presents problems and states. The page finds no problem by itself: the rules are in `ha-core`.
 
 /** @import { Tone } from "./parts.mjs" */
 /** @import { Election, Group, Job, Judged, Kind, Lock, Partitions, Problem, Run, WorkSet } from "./types.mjs" */
 
-import { MINUTE, SECOND, isOf, machineOf, number, span, withoutColours } from "./format.mjs";
-import { asOf, knowledge, now, platform } from "./live.mjs";
+import { MINUTE, isOf, machineOf, number, span, withoutColours } from "./format.mjs";
+import { knowledge, now, platform } from "./live.mjs";
 import { toneOfProblem } from "./parts.mjs";
 
 /** How long a node is still shown after it has left. */
 const MISSED_FOR = 5 * MINUTE;
+/** The prefix of the keys under which a tab stores the departures that it has dismissed. */
+const DISMISSED = "ha-console-dismissed ";
 
 /** @typedef {[tone: Tone, state: string]} Verdict */
-/** @typedef {{tone: Tone, kind: Kind, name: string, text: string}} Finding */
+/** @typedef {Problem & {tone: Tone, text: string}} Finding */
 
 /** An object's worst problem. @type {(thing: Judged) => Verdict | undefined} */
 export function worstProblem({ problems: [worst] }) {
   return worst && [toneOfProblem(worst), worst.cause.replaceAll("-", " ")];
 }
 
+/** The node that has vanished, or leads through its other store. @param {Election} election */
+export function possibleLeader(election) {
+  return election.two_stores?.possible_leader ?? null;
+}
+
 /** @type {(election: Election) => Verdict} */
 export function judgeElection(election) {
+  if (possibleLeader(election)) return [worstProblem(election)?.[0] ?? "info", "leader unknown"];
   return worstProblem(election) ?? (election.leader ? ["good", "has a leader"] : ["info", "changing"]);
 }
 
 /** @type {(lock: Lock) => Verdict} */
 export function judgeLock(lock) {
-  if (lock.waiters.length === 0) return ["good", "held"];
+  if (lock.paused) return ["info", "paused"];
+  if (lock.waiters.length === 0) return lock.holders.length > 0 ? ["good", "held"] : ["idle", "free"];
   return [worstProblem(lock)?.[0] ?? "info", `${number(lock.waiters.length)} waiting`];
 }
 
@@ -82,53 +91,46 @@ export function departures() {
 }
 
 /**
- * Finds departed nodes, which the rules cannot see because the store keeps no record of them.
- * Process exits are routine, so only the loss of a whole machine is a warning.
- * @returns {Finding[]}
+ * The machines whose last node left without a drain, with their departure times. That is no problem of
+ * `hactl status --check`, because the store keeps no record of a node that has left.
  */
-function aboutNodes() {
+export function departedMachines() {
   const machines = new Set(Array.from(platform.things.node.keys(), machineOf));
   // The default node name is `HOST-PID`, so it changes on a restart.
   const unnamed = [...platform.things.node].filter(([node, { pid }]) => node.endsWith(`-${pid}`));
   const hosts = new Set(unnamed.map(([node]) => node.replace(/-\d+$/, "")));
   const drains = platform.last.frame.commands.filter(({ action }) => action === "drain");
-  /** @type {Map<string, Finding>} */
-  const found = new Map();
+  /** @type {Map<string, number>} */
+  const left = new Map();
   for (const [node, at] of departures()) {
     const name = machineOf(node);
     const isBack = machines.has(name) || hosts.has(name.replace(/-\d+$/, ""));
-    if (isBack || drains.some((drain) => isOf(node, drain.name))) continue;
-    const ago = now() - at < SECOND ? "just now" : `${span(now() - at)} ago`;
-    found.set(name, { tone: "warn", kind: "node", name, text: `left ${ago}, and is not back` });
+    const isDismissed = at <= Number(sessionStorage.getItem(DISMISSED + name));
+    if (isBack || isDismissed || drains.some((drain) => isOf(node, drain.name))) continue;
+    left.set(name, Math.max(at, left.get(name) ?? 0));
   }
-  for (const { name, since } of drains) {
-    found.set(name, {
-      tone: "info",
-      kind: "node",
-      name,
-      text: `has been drained for ${span(now() - since)}`,
-    });
-  }
-  return [...found.values()];
+  return left;
+}
+
+/** Hides a departure in this tab. @type {(machine: string, at: number) => void} */
+export function dismiss(machine, at) {
+  sessionStorage.setItem(DISMISSED + machine, String(at));
 }
 
 /** @type {(problem: Problem) => Finding} */
 function describe(problem) {
-  const { kind, name, message, since } = problem;
-  const age = since === null ? "" : ` (for ${span(asOf(kind) - since)})`;
-  return { tone: toneOfProblem(problem), kind, name, text: withoutColours(message) + age };
+  const age = problem.since === null ? "" : ` (for ${span(now() - problem.since)})`;
+  return { ...problem, tone: toneOfProblem(problem), text: withoutColours(problem.message) + age };
 }
 
 /** @type {(finding: Finding) => boolean} */
-export const needsAttention = ({ tone }) => tone === "bad" || tone === "warn";
+export const needsAttention = ({ severity }) => severity !== "notice";
 
-/** Returns all findings, worst first. A kind whose state is unknown has none. */
+/** Returns the problems of `hactl status --check`, worst first, except those that may be out of date. */
 export function findings() {
-  const found = aboutNodes();
-  for (const things of [...Object.values(platform.things), platform.unreadable]) {
-    for (const { problems } of things.values()) for (const problem of problems) found.push(describe(problem));
-  }
+  if (knowledge("problems") === "unknown") return [];
   const order = ["bad", "warn", "info", "idle"];
-  const known = found.filter(({ kind }) => knowledge(kind) !== "unknown");
-  return known.toSorted((one, other) => order.indexOf(one.tone) - order.indexOf(other.tone));
+  const all = [...platform.problems.keys()].toSorted().flatMap((key) => platform.problems.get(key) ?? []);
+  const known = all.filter(({ kind }) => knowledge(kind ?? "node") !== "unknown");
+  return known.map(describe).toSorted((one, other) => order.indexOf(one.tone) - order.indexOf(other.tone));
 }

@@ -16,7 +16,7 @@ export function number(count) {
  * @param {string} noun
  */
 export function counted(count, noun) {
-  return `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
+  return `${number(count)} ${count === 1 ? noun : `${noun.replace(/ry$/, "rie")}s`}`;
 }
 
 /** @param {number} millis */
@@ -85,6 +85,30 @@ export function sorted(names) {
     name,
   ]);
   return keyed.toSorted(([one], [other]) => (one < other ? -1 : 1)).map(([, name]) => name);
+}
+
+/**
+ * Shortens `name` to `most` letters. It keeps the places at which the name departs from the `others`.
+ * @param {string} name
+ * @param {readonly string[]} others
+ * @param {number} most
+ */
+export function abbreviate(name, others, most) {
+  if (name.length <= most) return name;
+  const letters = Array.from(name);
+  /** @param {string[]} other */
+  const forkFrom = (other) =>
+    letters.findIndex((letter, at) => letter !== other[at] || at === letters.length - 1);
+  const forks = [...new Set(others.filter((it) => it !== name).map((it) => forkFrom(Array.from(it))))];
+  const distances = letters.map((_, at) =>
+    Math.min(...(forks.length > 0 ? forks : [0]).map((it) => Math.abs(at - it))),
+  );
+  for (let reach = most; reach >= 0; reach -= 1) {
+    const kept = letters.map((letter, at) => (distances[at] <= reach ? letter : "…"));
+    const text = kept.join("").replace(/…+/g, "…");
+    if (text.length <= most) return text;
+  }
+  return `…${letters.slice(1 - Math.max(2, most)).join("")}`;
 }
 
 /** The machine of a node named `MACHINE/TASK`. @param {string} node */

@@ -29,8 +29,11 @@ export function holdings(isMeant) {
     isMeant(who.node) &&
     found.push({ node: who.node, kind, name, waits, role, since: who.since ?? null, count });
   const { things } = platform;
-  for (const [name, { leader, candidates }] of things.election) {
+  for (const [name, { leader, candidates, two_stores: pair }] of things.election) {
     add("election", name, leader, "leads");
+    if (pair?.possible_leader) {
+      add("election", name, { node: pair.possible_leader }, "may lead through the other store");
+    }
     candidates.forEach((candidate, index) => add("election", name, candidate, place(index, leader), true));
   }
   for (const [name, { holder, candidates, running }] of things.job) {
@@ -51,11 +54,27 @@ export function holdings(isMeant) {
   for (const [name, { members }] of things.group) {
     for (const member of members) add("group", name, member, "is a member");
   }
+  for (const [name, { publishers }] of things.registry) {
+    for (const publisher of publishers.filter(({ node }) => isMeant(node))) {
+      const keys = publisher.entries.slice(0, 3).map(({ key }) => key);
+      const list = [...keys, ...(publisher.count > keys.length ? ["…"] : [])].join(", ");
+      add("registry", name, publisher, `publishes ${counted(publisher.count, "entry")}: ${list}`);
+    }
+  }
   for (const [name, { holders, waiters }] of things.lock) {
-    for (const holder of holders) add("lock", name, holder, holder.note ? `holds: ${holder.note}` : "holds");
+    for (const holder of holders) {
+      const role =
+        typeof holder.share === "object" ? `holds ${counted(holder.share.permits, "permit")}` : "holds";
+      add("lock", name, holder, holder.note ? `${role}: ${holder.note}` : role);
+    }
     waiters.forEach((waiter, index) => add("lock", name, waiter, place(index, holders[0]), true));
   }
   return found;
+}
+
+/** Whether a drained node keeps this. @param {Holding} holding */
+export function outlastsDrain({ kind }) {
+  return kind === "lock" || kind === "registry";
 }
 
 /**

@@ -4,7 +4,7 @@
 /** @import { Change, Gap } from "./types.mjs" */
 
 import { h } from "./dom.mjs";
-import { MINUTE, SECOND, clock } from "./format.mjs";
+import { MINUTE, SECOND, abbreviate, clock } from "./format.mjs";
 import { connection, isAlwaysWatched, knowledge, now, platform } from "./live.mjs";
 import { ALL_KINDS, href } from "./route.mjs";
 
@@ -50,7 +50,10 @@ export function allGaps() {
  */
 export function drawLanes({ lanes, laneOf, since, changes, height, onPick }) {
   const width = Math.max(200, innerWidth(document.querySelector("main")) - 34);
-  const left = Math.min(width / 3.2, 20 + LETTER * 1.1 * Math.max(...lanes.map((lane) => lane.length)));
+  const left = Math.min(
+    width / (width < 500 ? 2.5 : 3.2),
+    20 + LETTER * 1.1 * Math.max(...lanes.map((lane) => lane.length)),
+  );
   const [rows, bottom] = [
     new Map(lanes.map((lane, row) => [lane, AXIS + (row + 0.5) * height])),
     AXIS + lanes.length * height,
@@ -78,7 +81,7 @@ export function drawLanes({ lanes, laneOf, since, changes, height, onPick }) {
         "a",
         { href: href("node", lane) },
         h("title", null, lane),
-        h("text.label", { x: 4, y }, clip(lane, (left - 10) / 1.1)),
+        h("text.label", { x: 4, y }, abbreviate(lane, lanes, Math.floor((left - 10) / 1.1 / LETTER))),
       ),
       h("path.absent", { d: `M${left} ${y}H${scale.x(now())}` }),
       h("path.present", {
@@ -117,6 +120,7 @@ export function drawLanes({ lanes, laneOf, since, changes, height, onPick }) {
     ),
     drawAxis(scale, perPixel, bottom),
     lanes.map(drawLane),
+    drawDoubts(laneOf, scale),
     drawGaps(scale, bottom),
     drawChanges(shown, laneOf, scale, height),
   );
@@ -165,7 +169,7 @@ function stretches(kind, laneOf, { since, x, y }) {
     const state = stateOf(change.node);
     if (!state) continue;
     cut(state, change.at);
-    if (change.verb === "got") state.names.delete(change.names[0]);
+    if (change.verb === "got" || change.verb === "seen") state.names.delete(change.names[0]);
     else state.names.add(change.names[0]);
     if (state.names.size === 0 && state.until > change.at) {
       state.past.push({ since: change.at, until: state.until, names: change.names });
@@ -186,6 +190,22 @@ function drawTerm({ since, until, names }, y, { x }) {
     h("rect", { x: x(since), y: y - 9, width, height: 18, rx: 4 }),
     h("text", { x: x(since) + 9, y }, clip(text, width - 16)),
   );
+}
+
+/**
+ * Hatches the periods in which a leader may have led through its other store.
+ * @type {(laneOf: (node: string) => string, scale: Scale) => Child}
+ */
+function drawDoubts(laneOf, { since, x, y }) {
+  const changes = platform.changes.filter(({ kind }) => kind === "election");
+  return changes.map(({ verb, node, names: [name], at }, index) => {
+    const middle = y(laneOf(node));
+    if (verb !== "unseen" || middle === undefined) return false;
+    const until = changes.find((later, place) => place > index && later.names[0] === name)?.at ?? now();
+    const box = { x: x(at), y: middle - 9, width: Math.max(1, x(until) - x(at)), height: 18 };
+    const title = h("title", null, `${node} may have led ${name} through the other store`);
+    return until > since && h("g.doubt", null, title, h("rect.veil", box), h("rect.hatch", box));
+  });
 }
 
 /** @type {(scale: Scale, perPixel: number, bottom: number) => Child} */

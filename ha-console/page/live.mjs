@@ -1,6 +1,6 @@
 // The page's copy of the platform state. Polls the console for frames, and queries items.
 
-/** @import { Change, Gap, Kind, Message, Reports, Unreadable, WorkSet } from "./types.mjs" */
+/** @import { Change, Gap, Kind, Message, Problem, Reports, Unreadable, WorkSet } from "./types.mjs" */
 
 import { MINUTE, SECOND, isOf, sorted } from "./format.mjs";
 
@@ -24,9 +24,13 @@ class Picture {
     job: new Map(),
     group: new Map(),
     slots: new Map(),
+    registry: new Map(),
+    "rate-limit": new Map(),
   };
   /** Objects whose records cannot be read. @type {Map<string, Unreadable>} */
   unreadable = new Map();
+  /** The problems of `hactl status --check`, by object. @type {Map<string, Problem[]>} */
+  problems = new Map();
   /** Oldest first. @type {Change[]} */
   changes = [];
   /** @type {Gap[]} */
@@ -42,8 +46,12 @@ class Picture {
   /** @param {Message} message */
   apply(message) {
     this.last = message;
-    const { things, events, horizons } = message.frame;
+    const { things, problems, events, horizons } = message.frame;
     for (const [kind, name, report] of things) this.#put(kind, name, report);
+    for (const [kind, name, own] of problems) {
+      if (own.length > 0) this.problems.set(`${kind} ${name}`, own);
+      else this.problems.delete(`${kind} ${name}`);
+    }
     for (const event of events) {
       if ("why" in event) this.gaps.push(event);
       else this.changes.push(event);
@@ -84,8 +92,17 @@ class Picture {
 /** Views run only after this is set. @type {Picture} */
 export let platform;
 
-/** `failure` is the reason why the last frame request failed. */
-export const connection = { isOpen: false, needsToken: false, failure: "", heardAt: 0 };
+export const connection = {
+  isOpen: false,
+  needsToken: false,
+  /** Whether the console has rejected the token of this tab, and no other one has been given since. */
+  hadWrongToken: false,
+  /** Why the last frame request failed. */
+  failure: "",
+  /** Whether that was an answer of the console, which has no store yet or shuts down. */
+  isUnavailable: false,
+  heardAt: 0,
+};
 
 /** Unlike a cookie, a tab's storage is not shared with other ports of the same host. */
 export const TOKEN = "ha-console-token";
@@ -134,14 +151,28 @@ async function connect() {
   const { signal } = polling;
   connection.heardAt = performance.now();
   while (!signal.aborted) {
-    const { status, body, isOfProxy } = await post("frame", { browser: fresh?.last.browser }, { signal });
+    const token = sessionStorage.getItem(TOKEN);
+    const poll = { browser: fresh?.last.browser };
+    const { status, body, isOfProxy } = await post("frame", poll, { token, signal });
     if (signal.aborted) return;
     connection.needsToken = status === 401 && !isOfProxy;
-    if (connection.needsToken) sessionStorage.removeItem(TOKEN);
+    connection.isUnavailable = status === 503 && !isOfProxy;
+    if (token) noteToken(token, connection.needsToken ? false : body.is_logged_in);
     if (status !== 200 || !body.frame) return disconnect(body.error);
     fresh = receive(fresh, body);
     if (fresh.last.frame.is_complete) await new Promise((resolve) => setTimeout(resolve, PAUSE));
   }
+}
+
+/**
+ * Forgets a wrong token, unless the tab has got another one meanwhile.
+ * @param {string} token
+ * @param {boolean | undefined} isRight Unknown if the console has not answered.
+ */
+function noteToken(token, isRight) {
+  if (isRight === undefined || token !== sessionStorage.getItem(TOKEN)) return;
+  connection.hadWrongToken = !isRight;
+  if (!isRight) sessionStorage.removeItem(TOKEN);
 }
 
 /**
@@ -182,12 +213,13 @@ export function now() {
 }
 
 /**
- * Whether the page has current data for a kind.
- * @param {Kind} kind
+ * Whether the page has current data for a kind, or a current list of problems.
+ * @param {Kind | "problems"} subject
  * @returns {"live" | "loading" | "unknown"}
  */
-export function knowledge(kind) {
-  const { state } = platform.last.frame.coverage[kind];
+export function knowledge(subject) {
+  const { check, coverage } = platform.last.frame;
+  const { state } = subject === "problems" ? check : coverage[subject];
   if (!connection.isOpen || state === "away") return "unknown";
   return state === "live" ? "live" : "loading";
 }

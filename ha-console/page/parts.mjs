@@ -23,11 +23,29 @@ const PAGE = 50;
 export const NONE = h("span.faint", null, "–");
 
 /**
+ * Shows a name, as a link if it has an `address`. Its length decides where it may wrap.
+ * @param {string} name
+ * @param {string} [address]
+ */
+export function nameOf(name, address) {
+  const length = name.length > 20 ? "lengthy" : name.length > 12 && "medium";
+  return h(address ? "a.name" : "span.name", { href: address, class: length }, name);
+}
+
+/**
  * @param {Kind} kind
  * @param {string} name
  */
 export function link(kind, name) {
-  return h("a.name", { href: href(kind, name) }, name);
+  return nameOf(name, href(kind, name));
+}
+
+/**
+ * @param {string} workSet
+ * @param {string} id
+ */
+export function itemLink(workSet, id) {
+  return nameOf(id, href("work-set", workSet, { item: id }));
 }
 
 /** Links to the first few nodes. @param {readonly {node: string}[]} nodes */

@@ -2,16 +2,21 @@
 
 /** @import { Kind } from "./types.mjs" */
 
-/** @type {Record<Kind, {path: string, one: string, title: string}>} */
+/**
+ * Pressing `g` and then `key` opens the list of a kind.
+ * @type {Record<Kind, {path: string, one: string, title: string, key: string}>}
+ */
 export const KINDS = {
-  node: { path: "nodes", one: "node", title: "Nodes" },
-  election: { path: "elections", one: "election", title: "Elections" },
-  lock: { path: "locks", one: "lock", title: "Locks" },
-  partitions: { path: "partitions", one: "partitions", title: "Partitions" },
-  "work-set": { path: "work-sets", one: "work-set", title: "Work-sets" },
-  job: { path: "jobs", one: "job", title: "Jobs" },
-  group: { path: "groups", one: "group", title: "Groups" },
-  slots: { path: "slots", one: "slots", title: "Slots" },
+  node: { path: "nodes", one: "node", title: "Nodes", key: "n" },
+  election: { path: "elections", one: "election", title: "Elections", key: "e" },
+  lock: { path: "locks", one: "lock", title: "Locks", key: "l" },
+  partitions: { path: "partitions", one: "partitions", title: "Partitions", key: "p" },
+  "work-set": { path: "work-sets", one: "work-set", title: "Work-sets", key: "w" },
+  job: { path: "jobs", one: "job", title: "Jobs", key: "j" },
+  group: { path: "groups", one: "group", title: "Groups", key: "g" },
+  slots: { path: "slots", one: "slots", title: "Slots", key: "s" },
+  registry: { path: "registries", one: "registry", title: "Registries", key: "r" },
+  "rate-limit": { path: "rate-limits", one: "rate limit", title: "Rate limits", key: "a" },
 };
 
 export const ALL_KINDS = /** @type {Kind[]} */ (Object.keys(KINDS));

@@ -1,6 +1,4 @@
-// Search for objects by name, and the list of keyboard shortcuts.
-
-/** @import { Kind } from "./types.mjs" */
+// Search for objects and registry entries by name, and the list of keyboard shortcuts.
 
 import { h, render } from "./dom.mjs";
 import { machineOf, matcher, number } from "./format.mjs";
@@ -16,14 +14,9 @@ const KEYS = [
   ["j k", "next and previous row"],
   ["g o", "overview"],
   ["g t", "timeline"],
-  ["g n", "nodes"],
-  ["g e", "elections"],
-  ["g l", "locks"],
-  ["g p", "partitions"],
-  ["g w", "work-sets"],
-  ["g j", "jobs"],
-  ["g g", "groups"],
-  ["g s", "slots"],
+  ...ALL_KINDS.map(
+    (kind) => /** @type {[string, string]} */ ([`g ${KINDS[kind].key}`, KINDS[kind].title.toLowerCase()]),
+  ),
   ["t", "dark or light"],
   ["?", "these keys"],
 ];
@@ -65,14 +58,25 @@ export function openKeys() {
  */
 function find(query) {
   const [matches, start] = [matcher(query), query.trim().toLowerCase()];
-  /** @type {[Kind, string][][]} */
+  /** @type {{name: string, what: string, address: () => string}[][]} */
   const ranks = [[], [], []];
-  for (const kind of start ? ALL_KINDS : []) {
+  /** @type {(name: string, what: string, address: () => string) => void} */
+  const add = (name, what, address) => {
+    const rank = name.toLowerCase().startsWith(start) ? Number(name.length > start.length) : 2;
+    ranks[rank].push({ name, what, address });
+  };
+  if (!start) return [];
+  for (const kind of ALL_KINDS) {
     const names = platform.names(kind);
     for (const name of kind === "node" ? new Set([...names.map(machineOf), ...names]) : names) {
-      if (!matches(name)) continue;
-      const rank = name.toLowerCase().startsWith(start) ? Number(name.length > start.length) : 2;
-      ranks[rank].push([kind, name]);
+      if (matches(name)) add(name, KINDS[kind].one, () => href(kind, name));
+    }
+  }
+  for (const [name, { publishers }] of platform.things.registry) {
+    for (const { node, entries } of publishers) {
+      for (const { key } of entries.filter((entry) => matches(entry.key))) {
+        add(key, `entry of ${node} in ${name}`, () => href("registry", name, { q: key }));
+      }
     }
   }
   return ranks.flat();
@@ -91,7 +95,7 @@ function showResults(query, chosen) {
     if (shown.length === 0 || (step === undefined && event.key !== "Enter")) return;
     event.preventDefault();
     if (step !== undefined) return showResults(query, (chosen + step) % shown.length);
-    location.hash = href(...shown[chosen]);
+    location.hash = shown[chosen].address();
     dialog.close();
   };
   const field = h("input", {
@@ -104,14 +108,14 @@ function showResults(query, chosen) {
     oninput: (/** @type {{target: HTMLInputElement}} */ { target }) => showResults(target.value, 0),
     onkeydown,
   });
-  const results = shown.map(([kind, name], index) => {
+  const results = shown.map(({ name, what, address }, index) => {
     const props = {
       id: `result-${index}`,
       role: "option",
-      href: href(kind, name),
+      href: address(),
       "aria-selected": String(index === chosen),
     };
-    return h("a", props, h("span.name", null, name), h("span.faint", null, KINDS[kind].one));
+    return h("a", props, h("span.name", null, name), h("span.faint", null, what));
   });
   const more =
     found.length > SHOWN

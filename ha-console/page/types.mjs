@@ -8,7 +8,7 @@
  * @typedef {object} Problem
  * @property {"notice" | "warning" | "critical"} severity
  * @property {string} cause
- * @property {Kind} kind
+ * @property {Kind | null} kind `null` for the namespace as a whole.
  * @property {string} name
  * @property {string} message Continues a sentence that begins with the object's name.
  * @property {number | null} since
@@ -74,7 +74,7 @@
  * @property {Candidate[]} candidates
  * @property {"first" | {released?: {node: string}, vanished?: {node: string}} | null} last_term
  * @property {Term[]} terms Newest first.
- * @property {{can_fail_over: boolean}} [two_stores]
+ * @property {{can_fail_over: boolean, possible_leader: string | null}} [two_stores]
  */
 
 /** @typedef {Holder & {share: "whole" | "read" | {permits: number}}} QueueEntry */
@@ -85,6 +85,8 @@
  * @property {"mutex" | "rw-lock" | {semaphore: number}} kind
  * @property {QueueEntry[]} holders
  * @property {QueueEntry[]} waiters
+ * @property {boolean} [permits_are_set]
+ * @property {boolean} [paused]
  */
 
 /**
@@ -101,6 +103,10 @@
 
 /** @typedef {{members: Member[], drained: string[]} & Judged} Group */
 /** @typedef {{holders: Record<string, Holder>} & Judged} Slots */
+/** @typedef {{uses: number, window_ms: number | null} & Judged} RateLimit */
+/** @typedef {{key: string, bytes: number, text: string | null}} RegistryEntry */
+/** @typedef {{node: string, count: number, entries: RegistryEntry[]}} Publisher It may list fewer. */
+/** @typedef {{publishers: Publisher[], shows_values: boolean} & Judged} Registry */
 /** @typedef {{node: string, assigned: number[], revoking: number[], standby: number[], live: boolean}} Owner */
 
 /**
@@ -161,7 +167,8 @@
 
 /**
  * @typedef {{node: Process, election: Election, lock: Lock, partitions: Partitions,
- *   "work-set": WorkSet, job: Job, group: Group, slots: Slots}} Reports
+ *   "work-set": WorkSet, job: Job, group: Group, slots: Slots, registry: Registry,
+ *   "rate-limit": RateLimit}} Reports
  * @typedef {keyof Reports} Kind
  */
 
@@ -169,7 +176,8 @@
  * @typedef {object} Change An event of the timeline.
  * @property {number} at When the console saw it.
  * @property {Kind} kind
- * @property {"got" | "lost" | "released" | "ended"} verb
+ * @property {"got" | "lost" | "released" | "ended" | "unseen" | "seen"} verb A leader on two stores is
+ *   unseen while it may lead through the other one.
  * @property {string} node
  * @property {string | null} from The previous holder.
  * @property {string | null} reported_by The node that reported the crash of the holder.
@@ -200,9 +208,11 @@
 /**
  * @typedef {object} Frame
  * @property {[Kind, string, object | null][]} things
+ * @property {[Kind | null, string, Problem[]][]} problems
  * @property {(Change | Gap)[]} events
  * @property {[number, number]} horizons One for nodes and elections, one for all other kinds.
  * @property {Record<Kind, Coverage>} coverage
+ * @property {Coverage} check How current the problems are.
  * @property {Command[]} commands
  * @property {boolean} is_complete
  */
@@ -215,6 +225,7 @@
  * @property {string} backend
  * @property {boolean} is_recovering
  * @property {boolean} allows_changes
+ * @property {boolean} is_logged_in
  * @property {Frame} frame
  */
 

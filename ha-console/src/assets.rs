@@ -2,9 +2,10 @@
 
 use axum::Router;
 use axum::http::{Uri, header};
-use axum::response::IntoResponse;
+use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 
+const HTML: &str = "text/html; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
 const MODULES: &[(&str, &str)] = &[
@@ -28,25 +29,57 @@ const MODULES: &[(&str, &str)] = &[
     ("/views/nodes.mjs", include_str!("../page/views/nodes.mjs")),
     ("/views/overview.mjs", include_str!("../page/views/overview.mjs")),
     ("/views/partitions.mjs", include_str!("../page/views/partitions.mjs")),
+    ("/views/rate-limits.mjs", include_str!("../page/views/rate-limits.mjs")),
+    ("/views/registries.mjs", include_str!("../page/views/registries.mjs")),
     ("/views/slots.mjs", include_str!("../page/views/slots.mjs")),
     ("/views/timeline.mjs", include_str!("../page/views/timeline.mjs")),
     ("/views/work-sets.mjs", include_str!("../page/views/work-sets.mjs")),
 ];
 
+/// A file of the page.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Asset {
+    content_type: &'static str,
+    text: &'static str,
+}
+
+impl Asset {
+    /// Whether this is the document, which loads the other files.
+    pub(crate) fn is_page(self) -> bool {
+        self.content_type == HTML
+    }
+}
+
+impl IntoResponse for Asset {
+    fn into_response(self) -> Response {
+        ([(header::CONTENT_TYPE, self.content_type)], self.text).into_response()
+    }
+}
+
 pub(crate) fn router() -> Router {
-    MODULES.iter().fold(Router::new().route("/", get(entry)), |router, &(path, text)| {
-        router.route(path, get(move || async move { ([(header::CONTENT_TYPE, SCRIPT)], text) }))
+    let root = Router::new().route("/", get(|uri: Uri| async move { entry(&uri) }));
+    MODULES.iter().fold(root, |router, &(path, text)| {
+        router.route(path, get(move || async move { Asset { content_type: SCRIPT, text } }))
     })
+}
+
+/// The file that [`router`] serves at `uri`.
+pub(crate) fn find(uri: &Uri) -> Option<Asset> {
+    if uri.path() == "/" {
+        return Some(entry(uri));
+    }
+    let (_, text) = MODULES.iter().find(|(path, _)| *path == uri.path())?;
+    Some(Asset { content_type: SCRIPT, text })
 }
 
 /// The page does not know whether its URL ends in a slash, so it cannot use relative paths. It
 /// requests its first files through a query string, and `start.mjs` locates the rest.
-async fn entry(uri: Uri) -> impl IntoResponse {
-    let (kind, text) = match uri.query() {
+fn entry(uri: &Uri) -> Asset {
+    let (content_type, text) = match uri.query() {
         Some("start") => (SCRIPT, include_str!("../page/start.mjs")),
         Some("style") => ("text/css; charset=utf-8", include_str!("../page/style.css")),
         Some("icon") => ("image/svg+xml", include_str!("../page/icon.svg")),
-        _ => ("text/html; charset=utf-8", include_str!("../page/index.html")),
+        _ => (HTML, include_str!("../page/index.html")),
     };
-    ([(header::CONTENT_TYPE, kind)], text)
+    Asset { content_type, text }
 }

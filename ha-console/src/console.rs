@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use axum::http::{StatusCode, header};
+use axum::extract::Request;
 use axum::routing::{get, post};
 use axum::{Router, middleware};
 use ha_core::Coordinator;
 
 use crate::login::{self, Login, MayView};
 use crate::shared::{Access, Shared};
-use crate::{actions, assets, guard, items, reader, stream};
+use crate::{actions, assets, check, guard, items, reader, stream, waiting};
 
 /// Builds the router of a console. By default the page is read-only and shows no payloads.
 ///
@@ -21,7 +21,7 @@ use crate::{actions, assets, guard, items, reader, stream};
 /// * Viewing needs the token of the [`login`](Self::login), unless the console is [`public`](Self::public).
 ///   With neither, it shows nothing.
 /// * A change needs [`allow_changes`](Self::allow_changes), and the token of that login.
-/// * Item payloads, headers and results never leave the process without
+/// * Item payloads, headers and results, and the values in registries, never leave the process without
 ///   [`show_payloads`](Self::show_payloads).
 ///
 /// # Not promised
@@ -64,7 +64,8 @@ impl Console {
         self.login(login)
     }
 
-    /// Shows item payloads, headers and results to every user who can see the page.
+    /// Shows item payloads, headers and results, and the values in registries, to every user who can see
+    /// the page.
     pub fn show_payloads(mut self) -> Self {
         self.access.shows_payloads = true;
         self
@@ -81,19 +82,16 @@ impl Console {
 
     /// Returns routes to serve until the coordinator has connected.
     ///
-    /// They answer each request with 503 and the text of `reason`, and make browsers retry. `hosts`
-    /// are the names given to [`allow_host`](Self::allow_host). No connection is kept open, so the
-    /// real console can take over the port at any time.
+    /// They answer with 503 and the text of `reason`. A browser gets a page that shows this text, and
+    /// that continues once the real console answers. `hosts` are the names given to
+    /// [`allow_host`](Self::allow_host). No connection is kept open, so the real console can take over
+    /// the port at any time.
     pub fn waiting(
         hosts: impl IntoIterator<Item = impl AsRef<str>>,
         reason: impl Fn() -> String + Clone + Send + Sync + 'static,
     ) -> Router {
         let hosts = hosts.into_iter().map(|host| guard::authority_of(host.as_ref())).collect();
-        let answer = move || {
-            let text = format!("The console waits for the store: {}.\nThis page keeps trying.\n", reason());
-            let headers = [(header::REFRESH, "2"), (header::RETRY_AFTER, "2"), (header::CONNECTION, "close")];
-            std::future::ready((StatusCode::SERVICE_UNAVAILABLE, headers, text))
-        };
+        let answer = move |request: Request| std::future::ready(waiting::answer(&request, &reason()));
         Router::new().fallback(answer).layer(middleware::from_fn_with_state(hosts, guard::check))
     }
 
@@ -111,6 +109,7 @@ impl Console {
             tracing::warn!("the console shows nothing until it gets `Console::login` or `Console::public`");
         }
         reader::start_all(&shared);
+        check::start(&shared);
         let api = Router::new()
             .route("/api/events", get(stream::events))
             .route("/api/frame", post(stream::frame))

@@ -28,6 +28,10 @@ enum Verb {
     Released,
     /// The store does not record how it ended.
     Ended,
+    /// The store no longer shows the leader, which may lead through its other store.
+    Unseen,
+    /// The store shows that leader again, in the same term.
+    Seen,
     Got,
 }
 
@@ -81,6 +85,12 @@ impl Changes {
             self.note(verb, name, grant, None).reported_by = crash.map(|(_, node)| node);
             if grant.part != Part::Shared {
                 last.insert(grant.part, Arc::clone(&grant.node));
+            }
+        }
+        if old.is_in_doubt != new.is_in_doubt {
+            let verb = if new.is_in_doubt { Verb::Unseen } else { Verb::Seen };
+            for grant in old.grants.intersection(&new.grants) {
+                self.note(verb, name, grant, None);
             }
         }
         for grant in new.grants.difference(&old.grants) {
@@ -214,6 +224,7 @@ mod tests {
     use serde_json::Value;
 
     use super::*;
+    use crate::thing::Pair;
 
     fn held(node: &str, part: Part, token: u64) -> Facts {
         Facts::of([Grant { node: node.into(), part, token }])
@@ -263,6 +274,38 @@ mod tests {
         );
         let expected = json!([["a", "c"], ["b", null], ["b", null], ["a", null]]);
         assert_eq!(events(&history, &["node", "reported_by"]), expected);
+    }
+
+    /// The events of an election on two stores whose leader `a` has term 5 before these reads.
+    fn after_term_on_two_stores<const N: usize>(reads: [Facts; N]) -> Value {
+        let mut states = vec![paired(held("a", Part::Whole, 5), 4)];
+        for mut facts in reads {
+            facts.keep_open_term(states.last().unwrap());
+            states.push(facts);
+        }
+        let mut history = History::new(0);
+        play(&mut history, 1, Kind::Election, &states);
+        events(&history, &["node", "verb"])
+    }
+
+    fn paired(facts: Facts, ended: u64) -> Facts {
+        Facts { pair: Some(Pair { possible_term: None, ended: Some(ended) }), ..facts }
+    }
+
+    #[test]
+    fn a_term_on_two_stores_outlasts_a_store_that_is_emptied_or_rolled_back() {
+        let (emptied, rolled_back) = (Facts::default(), paired(Facts::default(), 3));
+        let events = after_term_on_two_stores([emptied, rolled_back, paired(held("a", Part::Whole, 5), 4)]);
+        assert_eq!(events, json!([["a", "unseen"], ["a", "seen"]]));
+    }
+
+    #[test]
+    fn a_term_in_doubt_ends_with_its_record_or_with_a_successor() {
+        let doubt = || paired(Facts::default(), 4);
+        let events = after_term_on_two_stores([doubt(), paired(Facts::default(), 5)]);
+        assert_eq!(events, json!([["a", "unseen"], ["a", "ended"]]));
+        let events = after_term_on_two_stores([doubt(), paired(held("b", Part::Whole, 6), 5)]);
+        assert_eq!(events, json!([["a", "unseen"], ["a", "ended"], ["b", "got"]]));
     }
 
     #[test]

@@ -53,19 +53,27 @@ pub(crate) struct DeadLetterQuery {
 }
 
 /// A [`DeadLetterFilter`] in a request. A misspelt field must not select every item.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Filter {
     text: Option<String>,
+    /// As in `hactl work-set dead-letters --reason`.
+    pattern: Option<String>,
     older_than_ms: Option<u64>,
     newer_than_ms: Option<u64>,
     ids: Option<Vec<String>>,
+    /// The time of the list that the user has seen. Ages count from it, and later dead letters are left out.
+    as_of: Option<u64>,
 }
 
 impl Filter {
-    pub(crate) fn build(&self) -> DeadLetterFilter {
-        let [older, newer] = [self.older_than_ms, self.newer_than_ms].map(|it| it.map(Duration::from_millis));
+    pub(crate) fn build(&self, now: u64) -> DeadLetterFilter {
+        let elapsed = self.as_of.map(|time| now.saturating_sub(time));
+        let age_now = |age: u64| Duration::from_millis(age.saturating_add(elapsed.unwrap_or(0)));
+        let older = self.older_than_ms.map(age_now).or(elapsed.map(Duration::from_millis));
+        let newer = self.newer_than_ms.map(age_now);
         let filter = self.text.iter().fold(DeadLetterFilter::new(), |it, text| it.reason_contains(text));
+        let filter = self.pattern.iter().fold(filter, |it, pattern| it.reason(pattern));
         let filter = older.into_iter().fold(filter, DeadLetterFilter::older_than);
         let filter = newer.into_iter().fold(filter, DeadLetterFilter::newer_than);
         self.ids.iter().fold(filter, DeadLetterFilter::ids)
@@ -105,9 +113,12 @@ pub(crate) async fn dead_letters(
     State(shared): State<Arc<Shared>>,
     Json(query): Json<DeadLetterQuery>,
 ) -> Result<Json<Value>, Refusal> {
-    let (inspect, filter) = (shared.coordinator.inspect(), query.filter.build());
+    let (inspect, filter) = (shared.coordinator.inspect(), query.filter.build(shared.now()));
     let read = inspect.dead_letters(&query.name, &filter, query.after.as_deref(), PAGE);
-    Ok(Json(exact(&look_up(&shared, FILTER_PATIENCE, read).await?.found)))
+    let report = look_up(&shared, FILTER_PATIENCE, read).await?;
+    let mut page = exact(&report.found);
+    page["as_of"] = report.as_of.time.as_millis().into();
+    Ok(Json(page))
 }
 
 pub(crate) async fn one(

@@ -28,19 +28,23 @@
 // `tracking` watches idle locks, so that `reader` need not read them
 // `thing`    reads one election, lock, …, and lists its grants
 // `history`  turns changed grants into the events of the timeline
+// `check`    finds all problems, as `hactl status --check` does, for the list in `problems`
 // `mirror`   the current state, and the updates pending for each browser
 // `stream`   sends those updates in frames
 // `page/`    the scripts, which `assets` serves
 //
 // Every request passes `guard` and `login` first. `items` and `actions` access the store per request.
+// Until the coordinator has connected, `waiting` answers instead.
 mod actions;
 mod assets;
+mod check;
 mod console;
 mod guard;
 mod history;
 mod items;
 mod login;
 mod mirror;
+mod problems;
 mod reader;
 mod shared;
 mod stream;
@@ -48,6 +52,7 @@ mod stream;
 mod tests;
 mod thing;
 mod tracking;
+mod waiting;
 
 pub use console::Console;
 pub use login::Login;

@@ -6,15 +6,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use ha_core::inspect::Kind;
+use ha_core::inspect::{Kind, Problem};
 use ha_core::steer::Command;
 use serde::Serialize;
 use serde_json::value::RawValue;
 
 use crate::history::{Changes, Cursor, Gap, History, is_always_watched};
+use crate::problems::{ProblemList, Subject};
 
 /// The kinds that the console shows.
-pub(crate) const KINDS: [Kind; 8] = [
+pub(crate) const KINDS: [Kind; 10] = [
     Kind::Node,
     Kind::Election,
     Kind::Lock,
@@ -23,11 +24,15 @@ pub(crate) const KINDS: [Kind; 8] = [
     Kind::Job,
     Kind::Group,
     Kind::Slots,
+    Kind::Registry,
+    Kind::RateLimit,
 ];
 
 /// The limit on object data per frame, so that a page parses a frame within milliseconds.
 const FRAME_BYTES: usize = 128 * 1024;
 const FRAME_EVENTS: usize = 500;
+/// The maximum number of objects whose problems are in one frame.
+const FRAME_PROBLEMS: usize = 500;
 /// A browser has stopped reading if its pending names outnumber the objects by this many.
 const BEHIND_MAX: usize = 50_000;
 /// The maximum number of visible objects per page that are read in every round.
@@ -49,6 +54,9 @@ type Key = (Kind, Arc<str>);
 pub(crate) struct Mirror {
     things: BTreeMap<Key, Box<RawValue>>,
     coverage: BTreeMap<Kind, Coverage>,
+    problems: ProblemList,
+    /// How current `problems` is.
+    check: Coverage,
     commands: Vec<Command>,
     history: History,
     browsers: BTreeMap<u64, Browser>,
@@ -56,7 +64,7 @@ pub(crate) struct Mirror {
     last_browser_left: Option<u64>,
 }
 
-/// How current the console's data on one kind is.
+/// How current the console's data on one kind is, or its list of problems.
 #[derive(Debug, Serialize)]
 struct Coverage {
     state: State,
@@ -79,6 +87,7 @@ enum State {
 #[derive(Debug)]
 struct Browser {
     lacks: BTreeSet<Key>,
+    lacks_problems: BTreeSet<Subject>,
     cursor: Cursor,
     on_screen: Vec<(Kind, String)>,
     /// When it last polled. `None` for a stream, which is removed when its connection ends.
@@ -91,6 +100,8 @@ pub(crate) struct Round {
     pub(crate) kind: Kind,
     /// `None` for an object that no longer exists.
     pub(crate) things: Vec<(Arc<str>, Option<Box<RawValue>>)>,
+    /// The objects whose problems differ from those of their previous read.
+    pub(crate) problems: Vec<(Arc<str>, Vec<Problem>)>,
     pub(crate) changes: Changes,
     pub(crate) is_loading: bool,
 }
@@ -99,9 +110,12 @@ pub(crate) struct Round {
 #[derive(Debug, Serialize)]
 pub(crate) struct Frame<'a> {
     things: Vec<(Kind, String, Option<&'a RawValue>)>,
+    /// All problems of each subject whose problems have changed.
+    problems: Vec<(Option<Kind>, String, &'a [Problem])>,
     events: Vec<&'a RawValue>,
     horizons: [u64; 2],
     coverage: &'a BTreeMap<Kind, Coverage>,
+    check: &'a Coverage,
     commands: &'a [Command],
     /// Whether the browser is up to date after this frame.
     pub(crate) is_complete: bool,
@@ -117,6 +131,8 @@ impl Mirror {
         Self {
             things: BTreeMap::new(),
             coverage: KINDS.map(coverage).into(),
+            problems: ProblemList::default(),
+            check: Coverage { state: State::Unwatched, read_at: now, problem: None },
             commands: Vec::new(),
             history: History::new(now),
             browsers: BTreeMap::new(),
@@ -138,14 +154,20 @@ impl Mirror {
     }
 
     pub(crate) fn apply(&mut self, now: u64, round: Round) {
-        let Round { kind, things, changes, is_loading } = round;
+        let Round { kind, things, problems, changes, is_loading } = round;
         self.close_gap(kind, now);
         let state = if is_loading { State::Loading } else { State::Live };
         self.coverage.insert(kind, Coverage { state, read_at: now, problem: None });
         things.into_iter().for_each(|(name, json)| self.put((kind, name), json));
+        if self.check.state != State::Unwatched {
+            for (name, problems) in problems {
+                self.problems.correct((Some(kind), Arc::clone(&name)), problems);
+                self.announce_problems(&(Some(kind), name));
+            }
+        }
         self.history.record(now, changes);
         let most = self.things.len() + BEHIND_MAX;
-        self.browsers.retain(|_, browser| browser.lacks.len() <= most);
+        self.browsers.retain(|_, browser| browser.lacks.len().max(browser.lacks_problems.len()) <= most);
     }
 
     pub(crate) fn set_commands(&mut self, commands: Vec<Command>) {
@@ -190,13 +212,62 @@ impl Mirror {
     }
 }
 
+// Methods used by the checks.
+impl Mirror {
+    pub(crate) fn objects(&self) -> usize {
+        self.things.len()
+    }
+
+    pub(crate) fn begin_check(&mut self) {
+        self.problems.begin_check();
+        if self.check.state == State::Unwatched {
+            self.check.state = State::Loading;
+        }
+    }
+
+    pub(crate) fn finish_check(&mut self, now: u64, problems: Vec<Problem>) {
+        self.check = Coverage { state: State::Live, read_at: now, problem: None };
+        self.replace_problems(problems);
+    }
+
+    pub(crate) fn fail_check(&mut self, problem: String) {
+        self.check.state = State::Away;
+        self.check.problem = Some(problem);
+    }
+
+    /// Forgets the problems, which would be out of date for the next browser.
+    pub(crate) fn stop_checks(&mut self) {
+        self.check.state = State::Unwatched;
+        self.check.problem = None;
+        self.problems.begin_check();
+        self.replace_problems(Vec::new());
+    }
+
+    fn replace_problems(&mut self, problems: Vec<Problem>) {
+        for subject in self.problems.finish_check(problems) {
+            self.announce_problems(&subject);
+        }
+    }
+
+    fn announce_problems(&mut self, subject: &Subject) {
+        for browser in self.browsers.values_mut() {
+            browser.lacks_problems.insert(subject.clone());
+        }
+    }
+}
+
 // Methods used to serve browsers.
 impl Mirror {
     /// Adds a browser with all objects pending. Returns its id.
     pub(crate) fn join(&mut self) -> u64 {
-        let lacks = self.things.keys().cloned().collect();
+        let browser = Browser {
+            lacks: self.things.keys().cloned().collect(),
+            lacks_problems: self.problems.subjects().cloned().collect(),
+            cursor: Cursor::default(),
+            on_screen: Vec::new(),
+            polled_at: None,
+        };
         self.browsers_so_far += 1;
-        let browser = Browser { lacks, cursor: Cursor::default(), on_screen: Vec::new(), polled_at: None };
         self.browsers.insert(self.browsers_so_far, browser);
         self.browsers_so_far
     }
@@ -246,14 +317,23 @@ impl Mirror {
             bytes += key.1.len() + json.map_or(0, |json| json.get().len());
             things.push((key.0, key.1.to_string(), json));
         }
+        let mut problems = Vec::new();
+        while problems.len() < FRAME_PROBLEMS
+            && let Some(subject) = browser.lacks_problems.pop_first()
+        {
+            problems.push((subject.0, subject.1.to_string(), self.problems.of(&subject)));
+        }
         let events = self.history.read(&mut browser.cursor, FRAME_EVENTS);
+        let has_all = browser.lacks.is_empty() && browser.lacks_problems.is_empty();
         Some(Frame {
             things,
+            problems,
             events,
             horizons: self.history.horizons(),
             coverage: &self.coverage,
+            check: &self.check,
             commands: &self.commands,
-            is_complete: browser.lacks.is_empty() && self.history.is_read(browser.cursor),
+            is_complete: has_all && self.history.is_read(browser.cursor),
         })
     }
 }
@@ -271,6 +351,7 @@ mod tests {
         Round {
             kind: Kind::Node,
             things: things.collect(),
+            problems: Vec::new(),
             changes: Changes::new(Kind::Node),
             is_loading: false,
         }
@@ -278,6 +359,12 @@ mod tests {
 
     fn frame(mirror: &mut Mirror, id: u64) -> Value {
         serde_json::from_str(&serde_json::to_string(&mirror.next_frame(id)).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn the_console_shows_each_kind_but_stored_values() {
+        let missing: Vec<_> = Kind::ALL.iter().filter(|kind| !KINDS.contains(kind)).collect();
+        assert_eq!(missing, [&Kind::Collection]);
     }
 
     #[test]

@@ -13,10 +13,11 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
+use ha_core::Error;
 use ha_core::election::{LeaderObserver, Observation};
-use ha_core::inspect::Kind;
+use ha_core::inspect::{Kind, Problem};
 use ha_core::steer::Action;
-use ha_core::{Coordinator, Error};
+use tokio::time::Instant;
 
 use crate::actions::is_operator;
 use crate::history::{Changes, LastHolders, is_always_watched};
@@ -29,8 +30,12 @@ use crate::tracking::{News, Tracking};
 const PAUSE: Duration = Duration::from_millis(400);
 const PAUSE_WITHOUT_BROWSER: Duration = Duration::from_secs(1);
 const PAUSE_WHILE_LOADING: Duration = Duration::from_millis(20);
+/// The longest pause after a round of registries. With a longer one, their data would count as old.
+const PAUSE_MAX: Duration = Duration::from_secs(5);
 /// After this long without a response, the page shows the kind as unknown.
 const PATIENCE: Duration = Duration::from_secs(3);
+/// A report on partitions or on a work-set looks several times before it calls a node idle.
+const PATIENCE_WITH_LOOKS: Duration = Duration::from_secs(7);
 /// The maximum number of concurrent reads per reader.
 const AT_ONCE: usize = 16;
 /// The maximum number of reads per round for each of the first two classes.
@@ -81,6 +86,8 @@ struct Entry {
     /// `None` until the first read of an object that predates the reader. That read is not a
     /// change, so it produces no event.
     facts: Option<Facts>,
+    /// The problems of the last read.
+    problems: Vec<Problem>,
     last_holders: LastHolders,
     /// The round of the last read. `None` if that read is known to be outdated.
     read_in: Option<u64>,
@@ -110,6 +117,7 @@ impl Reader {
     /// Runs one round, and returns the pause before the next.
     async fn step(&mut self, shared: &Shared, has_audience: bool) -> Duration {
         self.has_begun = true;
+        let began = Instant::now();
         match self.round(shared, self.turns(has_audience)).await {
             Ok(round) => shared.mirror().apply(shared.now(), round),
             Err(error) => {
@@ -127,6 +135,10 @@ impl Reader {
         if self.is_loading {
             return PAUSE_WHILE_LOADING;
         }
+        if self.kind == Kind::Registry {
+            // A report has the values of all entries, so large registries are read less often.
+            return (began.elapsed() * 4).clamp(PAUSE, PAUSE_MAX);
+        }
         if has_audience { PAUSE } else { PAUSE_WITHOUT_BROWSER }
     }
 
@@ -138,10 +150,12 @@ impl Reader {
         let may_watch = self.take_news() < WATCHES_MAX;
         let on_screen = shared.mirror().on_screen(kind);
         let chosen = self.choose(&names, &on_screen, turns, may_watch).into_iter();
+        let looks_again = matches!(kind, Kind::Partitions | Kind::WorkSet);
+        let patience = if looks_again { PATIENCE_WITH_LOOKS } else { PATIENCE };
         let reads: Vec<_> = chosen
             .map(|name| {
                 let opens_watch = may_watch && self.entries.get(&name).is_some_and(Entry::wants_watch);
-                within(PATIENCE, Box::pin(read(coordinator, kind, name, opens_watch)))
+                within(patience, Box::pin(read(shared, kind, name, opens_watch)))
             })
             .collect();
         let mut found: Vec<_> = stream::iter(reads).buffer_unordered(AT_ONCE).try_collect().await?;
@@ -204,7 +218,7 @@ impl Reader {
             // ZooKeeper lists a dead node for another minute, so only a read detects it.
             Kind::Node => 100,
             // Reading one of these takes up to twenty requests, or returns a record per node.
-            Kind::WorkSet | Kind::Partitions | Kind::Job | Kind::Group => 10,
+            Kind::WorkSet | Kind::Partitions | Kind::Job | Kind::Group | Kind::Registry => 10,
             _ => 40,
         }
     }
@@ -238,36 +252,41 @@ impl Reader {
 
     fn conclude(&mut self, names: &BTreeSet<String>, found: Vec<Read>) -> Round {
         let (mut things, mut changes) = (Vec::new(), Changes::new(self.kind));
+        let mut changed_problems = Vec::new();
         for Read { name, thing, tracking: opened } in found {
             let Some(entry) = self.entries.get_mut(&name) else { continue };
-            let (json, facts) = thing.map(|thing| (thing.json, thing.facts)).unzip();
-            let facts = facts.unwrap_or_default();
-            if let Some(old) = &entry.facts {
+            let (json, mut facts, problems) = match thing {
+                Some(Thing { json, facts, problems }) => (Some(json), facts, problems),
+                None => (None, Facts::default(), Vec::new()),
+            };
+            if entry.facts.is_some() && entry.problems != problems {
+                changed_problems.push((Arc::clone(&name), problems.clone()));
+            }
+            entry.problems = problems;
+            let old = entry.facts.take().or_else(|| facts.before_doubt());
+            if let Some(old) = &old {
+                facts.keep_open_term(old);
                 changes.compare(&name, old, &facts, &mut entry.last_holders);
             }
             if let Some(tracking) = &mut entry.tracking {
-                tracking.note_read(entry.facts.as_ref() == Some(&facts));
+                tracking.note_read(old.as_ref() == Some(&facts));
             }
             entry.tracking = opened.or(entry.tracking.take());
+            let is_kept = names.contains(&*name) || facts.is_in_doubt;
             (entry.facts, entry.read_in, entry.is_awaited) = (Some(facts), Some(self.rounds), false);
-            if !names.contains(&*name) {
+            if !is_kept {
                 self.entries.remove(&name);
             }
             things.push((name, json));
         }
         self.is_loading &= self.entries.values().any(|entry| entry.is_awaited);
-        Round { kind: self.kind, things, changes, is_loading: self.is_loading }
+        Round { kind: self.kind, things, problems: changed_problems, changes, is_loading: self.is_loading }
     }
 }
 
-async fn read(
-    coordinator: &Coordinator,
-    kind: Kind,
-    name: Arc<str>,
-    opens_watch: bool,
-) -> Result<Read, Error> {
-    let tracking = if opens_watch { Some(Tracking::watch(coordinator, &name).await?) } else { None };
-    let thing = thing::read(coordinator, kind, &name).await?;
+async fn read(shared: &Shared, kind: Kind, name: Arc<str>, opens_watch: bool) -> Result<Read, Error> {
+    let tracking = if opens_watch { Some(Tracking::watch(&shared.coordinator, &name).await?) } else { None };
+    let thing = thing::read(shared, kind, &name).await?;
     Ok(Read { name, thing, tracking })
 }
 

@@ -60,7 +60,8 @@ impl Shared {
     }
 }
 
-fn now(coordinator: &Coordinator) -> u64 {
+/// The wall clock of `coordinator`, in milliseconds since 1970.
+pub(crate) fn now(coordinator: &Coordinator) -> u64 {
     u64::try_from(coordinator.runtime().wall_clock().as_millis()).unwrap_or(u64::MAX)
 }
 

@@ -17,6 +17,7 @@ use ha_core::inspect::Kind;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+use crate::login::LoggedIn;
 use crate::mirror::Frame;
 use crate::shared::{Refusal, Shared};
 
@@ -26,10 +27,14 @@ const HEARTBEAT: Duration = Duration::from_secs(1);
 /// Reader rounds that end within this window share a frame.
 const GATHER: Duration = Duration::from_millis(100);
 
-pub(crate) async fn events(State(shared): State<Arc<Shared>>) -> impl IntoResponse {
+pub(crate) async fn events(
+    login: Result<LoggedIn, Refusal>,
+    State(shared): State<Arc<Shared>>,
+) -> impl IntoResponse {
     let id = shared.mirror().join();
     shared.news.send_replace(());
-    let browser = Browser { news: shared.news.subscribe(), shared, id, is_complete: false };
+    let news = shared.news.subscribe();
+    let browser = Browser { news, shared, id, is_logged_in: login.is_ok(), is_complete: false };
     Sse::new(unfold(browser, |mut browser| async move {
         let message = browser.next().await?;
         Some((Ok::<_, Infallible>(Event::default().data(message)), browser))
@@ -43,6 +48,7 @@ pub(crate) struct Poll {
 }
 
 pub(crate) async fn frame(
+    login: Result<LoggedIn, Refusal>,
     State(shared): State<Arc<Shared>>,
     Json(poll): Json<Poll>,
 ) -> Result<impl IntoResponse, Refusal> {
@@ -51,7 +57,7 @@ pub(crate) async fn frame(
         shared.news.send_replace(());
     }
     let closing = || Refusal(StatusCode::SERVICE_UNAVAILABLE, "the console shuts down".to_owned());
-    let (message, _) = next_message(&shared, id).ok_or_else(closing)?;
+    let (message, _) = next_message(&shared, id, login.is_ok()).ok_or_else(closing)?;
     Ok(([(header::CONTENT_TYPE, "application/json")], message))
 }
 
@@ -72,6 +78,7 @@ struct Browser {
     shared: Arc<Shared>,
     news: watch::Receiver<()>,
     id: u64,
+    is_logged_in: bool,
     is_complete: bool,
 }
 
@@ -83,6 +90,8 @@ struct Message<'a> {
     backend: &'a str,
     is_recovering: bool,
     allows_changes: bool,
+    /// Whether the request has the token. A public console also answers one with a wrong token.
+    is_logged_in: bool,
     frame: Frame<'a>,
 }
 
@@ -94,14 +103,14 @@ impl Browser {
             tokio::time::sleep(GATHER).await;
             self.news.mark_unchanged();
         }
-        let (message, is_complete) = next_message(&self.shared, self.id)?;
+        let (message, is_complete) = next_message(&self.shared, self.id, self.is_logged_in)?;
         self.is_complete = is_complete;
         Some(message)
     }
 }
 
 /// Takes the next message for a browser, and returns whether the browser is then up to date.
-fn next_message(shared: &Shared, id: u64) -> Option<(String, bool)> {
+fn next_message(shared: &Shared, id: u64, is_logged_in: bool) -> Option<(String, bool)> {
     let Shared { coordinator, access, .. } = shared;
     let health = coordinator.health();
     if health.closing {
@@ -116,6 +125,7 @@ fn next_message(shared: &Shared, id: u64) -> Option<(String, bool)> {
         backend: coordinator.capabilities().backend,
         is_recovering: health.recovering,
         allows_changes: access.allows_changes,
+        is_logged_in,
         frame: mirror.next_frame(id)?,
     };
     Some((serde_json::to_string(&message).ok()?, message.frame.is_complete))

@@ -212,8 +212,11 @@ async fn payloads_headers_and_results_leave_only_if_the_operator_allows_it() {
         work.add_all([Item::new("open", "secret payload".to_owned()).header("h", "secret header")])
             .await
             .unwrap();
+        let registry = a.registry("r").unwrap();
+        registry.publish("key", "secret value").await.unwrap();
         let mut page = site.open().await;
         page.until(|page| page.things["work-set"]["w"]["ready"] == 1).await;
+        page.until(|page| page.things["registry"]["r"].is_object()).await;
 
         let mut all = page.things.to_string();
         for (id, state) in [("done", "done"), ("open", "ready")] {
@@ -221,7 +224,7 @@ async fn payloads_headers_and_results_leave_only_if_the_operator_allows_it() {
             assert_eq!(listed["items"][0]["id"], id);
             all += &format!("{listed}{}", site.post("/api/item", json!({ "name": "w", "id": id })).await);
         }
-        for secret in ["secret result", "secret payload", "secret header"] {
+        for secret in ["secret result", "secret payload", "secret header", "secret value"] {
             assert_eq!(all.contains(secret), is_allowed, "{secret}: {all}");
         }
     }

@@ -8,22 +8,29 @@ use std::sync::Arc;
 use ha_core::election::Predecessor;
 use ha_core::inspect::{
     Backlog, ElectionInfo, GroupInfo, Holder, JobInfo, Kind, LockInfo, PartitionsInfo, Problem, ProcessInfo,
-    Report, Share, SlotsInfo,
+    RegistryEntry, RegistryInfo, Report, Share, SlotsInfo,
 };
 use ha_core::work_set::Stats;
-use ha_core::{Coordinator, Error, ErrorKind, Timestamp};
+use ha_core::{Error, ErrorKind, Timestamp};
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
 
+use crate::shared::Shared;
+
 /// The largest integer that JavaScript reads exactly.
 const EXACT_MAX: u64 = (1 << 53) - 1;
+/// The maximum number of entries of one registry that the page gets. The rest are only counted.
+const ENTRIES_MAX: usize = 10_000;
+/// The page gets this many characters of the value of an entry.
+const VALUE_MAX: usize = 200;
 
 /// The result of reading one object.
 #[derive(Debug)]
 pub(crate) struct Thing {
     pub(crate) json: Box<RawValue>,
     pub(crate) facts: Facts,
+    pub(crate) problems: Vec<Problem>,
 }
 
 /// The data that determines timeline events and the order of reads.
@@ -36,6 +43,19 @@ pub(crate) struct Facts {
     pub(crate) crash: Option<(u64, Arc<str>)>,
     /// The token that the last waiter of a lock will get.
     pub(crate) last_waiter: Option<u64>,
+    /// Set for an election on two stores.
+    pub(crate) pair: Option<Pair>,
+    /// Whether the grant is a term that this store no longer shows, and that may go on in the other one.
+    pub(crate) is_in_doubt: bool,
+}
+
+/// What one of its two stores shows of an election.
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct Pair {
+    /// The latest term, if it has neither a leader nor an end in this store.
+    pub(crate) possible_term: Option<Grant>,
+    /// The token of the latest term that is known to be over.
+    pub(crate) ended: Option<u64>,
 }
 
 /// Anything that a node holds. Its session and its job runs count as grants here too.
@@ -58,8 +78,8 @@ pub(crate) enum Part {
 }
 
 /// Reads one object. Returns `None` if it does not exist.
-pub(crate) async fn read(coordinator: &Coordinator, kind: Kind, name: &str) -> Result<Option<Thing>, Error> {
-    let error = match read_report(coordinator, kind, name).await {
+pub(crate) async fn read(shared: &Shared, kind: Kind, name: &str) -> Result<Option<Thing>, Error> {
+    let error = match read_report(shared, kind, name).await {
         // The name is reserved by the toolkit.
         Err(error) if error.kind() == ErrorKind::InvalidInput => return Ok(None),
         Err(error) => error,
@@ -70,7 +90,8 @@ pub(crate) async fn read(coordinator: &Coordinator, kind: Kind, name: &str) -> R
     Ok(Some(Description::new(&json!({ "unreadable": error.to_string() }), Facts::default()).with(&[problem])))
 }
 
-async fn read_report(coordinator: &Coordinator, kind: Kind, name: &str) -> Result<Option<Thing>, Error> {
+async fn read_report(shared: &Shared, kind: Kind, name: &str) -> Result<Option<Thing>, Error> {
+    let Shared { coordinator, access, .. } = shared;
     let inspect = coordinator.inspect();
     Ok(match kind {
         Kind::Node => thing(&inspect.process(name).await?, node),
@@ -80,6 +101,10 @@ async fn read_report(coordinator: &Coordinator, kind: Kind, name: &str) -> Resul
         Kind::Job => thing(&inspect.job(name).await?, job),
         Kind::Group => thing(&inspect.group(name).await?, group),
         Kind::Slots => thing(&inspect.slots(name).await?, slots),
+        Kind::Registry => thing(&inspect.registry(name).await?, |info| registry(info, access.shows_payloads)),
+        Kind::RateLimit => {
+            thing(&inspect.rate_limit(name).await?, |it| Description::new(it, Facts::default()))
+        }
         // `Inspector::work_set` has the counts too, but needs one request per node.
         Kind::WorkSet => {
             let report = inspect.backlog_with_problems(name).await?;
@@ -111,7 +136,21 @@ fn election(info: &ElectionInfo) -> Description {
     let last = info.terms.get(info.leader.iter().len());
     let crash =
         last.and_then(|term| Some((term.token?.as_u64(), term.crash.as_ref()?.reported_by.as_str().into())));
-    Description::new(&json, Facts { last_term: info.last_term.clone(), crash, ..facts })
+    Description::new(&json, Facts { last_term: info.last_term.clone(), crash, pair: pair(info), ..facts })
+}
+
+fn pair(info: &ElectionInfo) -> Option<Pair> {
+    let possible_leader = info.two_stores.as_ref()?.possible_leader.as_deref();
+    let token_at = |index: usize| Some(info.terms.get(index)?.token?.as_u64());
+    let possible_term = possible_leader.zip(token_at(0));
+    Some(Pair {
+        possible_term: possible_term.map(|(node, token)| Grant {
+            node: node.into(),
+            part: Part::Whole,
+            token,
+        }),
+        ended: token_at(usize::from(info.leader.is_some() || possible_leader.is_some())),
+    })
 }
 
 fn lock(info: &LockInfo) -> Description {
@@ -168,6 +207,30 @@ fn slots(info: &SlotsInfo) -> Description {
     Description::new(info, Facts::of(holders))
 }
 
+/// A value can be as confidential as a payload.
+fn registry(info: &RegistryInfo, shows_values: bool) -> Description {
+    let entry = |RegistryEntry { key, bytes, text, .. }: &RegistryEntry| {
+        let text = if shows_values { text.as_deref() } else { None };
+        json!({ "key": key, "bytes": bytes, "text": text.map(beginning) })
+    };
+    let (mut publishers, mut grants) = (Vec::new(), Vec::new());
+    let mut room = ENTRIES_MAX;
+    for publisher in &info.publishers {
+        let entries: Vec<_> = publisher.entries.iter().take(room).map(entry).collect();
+        room -= entries.len();
+        publishers
+            .push(json!({ "node": publisher.node, "count": publisher.entries.len(), "entries": entries }));
+        grants.push(Grant { node: publisher.node.as_str().into(), part: Part::Shared, token: 0 });
+    }
+    Description::new(&json!({ "publishers": publishers, "shows_values": shows_values }), Facts::of(grants))
+}
+
+fn beginning(text: &str) -> String {
+    text.char_indices()
+        .nth(VALUE_MAX)
+        .map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+}
+
 fn work_set(backlog: Backlog, counts: Stats) -> Description {
     let mut json = json!(backlog);
     json["done"] = counts.done.into();
@@ -190,13 +253,34 @@ impl Description {
 
     fn with(mut self, problems: &[Problem]) -> Thing {
         self.json["problems"] = json!(problems);
-        Thing { json: to_raw_value(&self.json).unwrap_or_default(), facts: self.facts }
+        let json = to_raw_value(&self.json).unwrap_or_default();
+        Thing { json, facts: self.facts, problems: problems.to_vec() }
     }
 }
 
 impl Facts {
     pub(crate) fn of(grants: impl IntoIterator<Item = Grant>) -> Self {
         Self { grants: grants.into_iter().collect(), ..Self::default() }
+    }
+
+    /// Keeps the term of `old` if it may go on through another store. This store may have lost the
+    /// leader's session, or all of its data, so only a recorded end or another leader ends the term.
+    pub(crate) fn keep_open_term(&mut self, old: &Self) {
+        let ended = self.pair.as_ref().and_then(|pair| pair.ended);
+        let is_open = old.grants.iter().any(|term| ended < Some(term.token));
+        // An election that has terms, but no marker, uses one store again.
+        let is_paired = self.pair.is_some() || matches!(self.last_term, None | Some(Predecessor::First));
+        if old.pair.is_some() && is_paired && is_open && self.grants.is_empty() {
+            self.grants.clone_from(&old.grants);
+            self.pair.get_or_insert_default();
+            self.is_in_doubt = true;
+        }
+    }
+
+    /// The state before the term came into doubt, for an election that is in doubt at its first read.
+    pub(crate) fn before_doubt(&self) -> Option<Self> {
+        let term = self.pair.as_ref()?.possible_term.clone()?;
+        Some(Self { pair: Some(Pair::default()), ..Self::of([term]) })
     }
 }
 

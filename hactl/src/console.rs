@@ -34,7 +34,7 @@ pub(crate) struct Options {
     /// Lets every client view the console without the token, as behind a proxy that has its own login
     #[arg(long)]
     public: bool,
-    /// Shows the payloads, headers and results of items
+    /// Shows the payloads, headers and results of items, and the values in registries
     #[arg(long)]
     show_payloads: bool,
 }

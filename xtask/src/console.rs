@@ -55,8 +55,12 @@ const LIBRARIES: &[&str] = &[
     "libxr",
 ];
 
-/// The full tier also runs `platform --console` to completion.
+/// The full tier also runs the console on the slower servers, and `platform --console` to completion.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
+    setup::fetch(workspace, &["etcd", "redis-server"])?;
+    if tier == Tier::Full {
+        setup::fetch(workspace, &["mariadb", "mariadbd", "postgres-15", "psql-15", "zookeeper"])?;
+    }
     let mut node = node(workspace)?;
     node.env("HA_TEST_NGINX", setup::nginx(workspace)?).args([
         "--test",
@@ -64,6 +68,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         "--test-reporter=spec",
         "page.test.mjs",
         "programs.test.mjs",
+        "stores.test.mjs",
     ]);
     command::run(node.envs((tier == Tier::Full).then_some(("HA_TEST_ALL", "1"))))?;
     Ok(Verdict::Passed)

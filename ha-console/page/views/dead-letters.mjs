@@ -6,11 +6,26 @@
 import { actionButton } from "../actions.mjs";
 import { h } from "../dom.mjs";
 import { HOUR, SECOND, counted, number } from "../format.mjs";
-import { lookUp, platform } from "../live.mjs";
-import { NONE, empty, faint, link, reason, table, tabs, token, unless, when } from "../parts.mjs";
-import { href, parameter, withParameters } from "../route.mjs";
+import { lookAgain, lookUp, platform } from "../live.mjs";
+import { NONE, empty, faint, itemLink, link, reason, table, tabs, token, unless, when } from "../parts.mjs";
+import { parameter, withParameters } from "../route.mjs";
 
-/** @typedef {{text?: string, newer_than_ms?: number, older_than_ms?: number, ids?: string[]}} Filter */
+/**
+ * @typedef {object} Filter
+ * @property {string} [text]
+ * @property {string} [pattern]
+ * @property {number} [newer_than_ms]
+ * @property {number} [older_than_ms]
+ * @property {string[]} [ids]
+ * @property {number} [as_of] The time of the list that the page shows.
+ */
+
+/** @typedef {{matching: number, items: Item[], next: string | null, as_of: number}} Page */
+
+/** Each query scans all dead letters, so it waits for a pause of this length in the typing. */
+const TYPING = 300;
+/** The timer that ends with that pause, or 0. */
+let typing = 0;
 
 /** The values of the parameter `age`. @type {[value: string, label: string, filter: Filter][]} */
 const AGES = [
@@ -29,30 +44,22 @@ let selection = { page: "", ids: /** @type {string[]} */ ([]) };
  * @param {number} dead The number of dead letters in the work-set.
  */
 export function deadLetters(name, dead) {
-  const [text, after] = [parameter("reason"), parameter("after") || null];
+  const [text, after] = [parameter("reason").trim(), parameter("after") || null];
   const [age, ageLabel, byAge] = AGES.find(([value]) => value === parameter("age")) ?? AGES[0];
-  const filter = { ...byAge, ...(text && { text }) };
-  // Each query scans all dead letters.
+  const isPattern = /[*?]/.test(text);
+  const filter = { ...byAge, ...(text && (isPattern ? { pattern: text } : { text })) };
   const pause = Math.max(1.5 * SECOND, dead / 5);
-  /** @type {{value?: {matching: number, items: Item[], next: string | null}, error?: string}} */
-  const { value, error } = lookUp("dead-letters", { name, filter, after }, pause);
+  /** @type {{value?: Page, error?: string}} */
+  const { value, error } = typing ? {} : lookUp("dead-letters", { name, filter, after }, pause);
   const isShown = (/** @type {string} */ id) =>
     selection.page === location.hash && value?.items.some((it) => it.id === id);
   selection = { page: location.hash, ids: selection.ids.filter(isShown) };
-  const fields = (dead > 0 || text !== "" || age !== "") && filterFields(text);
+  const fields = (dead > 0 || text !== "" || age !== "") && filterFields();
   if (error || !value) return [fields, empty(error ? `Unknown: ${error}.` : unless("work-set", "Reading…"))];
-  const conditions = [text && `“${text}” in the reason`, age && `age: ${ageLabel.toLowerCase()}`].filter(
-    Boolean,
-  );
-  const buttons =
-    selection.ids.length > 0
-      ? changeButtons(
-          name,
-          { ids: selection.ids },
-          "selected",
-          `Each selected item (${selection.ids.length})`,
-        )
-      : value.matching > 0 && changeButtons(name, filter, ...scope(conditions, value.matching));
+  const byReason = isPattern ? `a reason that matches “${text}”` : `“${text}” in the reason`;
+  const conditions = [text && byReason, age && `age: ${ageLabel.toLowerCase()}`].filter(Boolean);
+  const buttons = bulkButtons(name, filter, conditions, value);
+  const hint = isPattern ? " A pattern must match the whole reason, also in its case." : "";
   const steps = [
     h("a.button", after === null ? null : { href: withParameters({ after: "" }) }, "Newest"),
     h("a.button", value.next === null ? null : { href: withParameters({ after: value.next }) }, "Older"),
@@ -63,40 +70,60 @@ export function deadLetters(name, dead) {
   return [
     fields,
     fields && h("div.toolbar", { key: "changes" }, count, h("div.actions", null, buttons)),
-    table(value.items, columns(name), { none: dead > 0 ? "Nothing matches." : "None.", key: ({ id }) => id }),
+    table(value.items, columns(name), {
+      none: dead > 0 ? `Nothing matches.${hint}` : "None.",
+      key: ({ id }) => id,
+    }),
     (after !== null || value.next !== null) && h("footer.pager", null, faint("the newest first"), steps),
   ];
 }
 
 /**
- * Describes the items that a filter matches, for a button and its dialog.
- * @type {(conditions: unknown[], count: number) => [string, string]}
+ * The buttons for the selected items, or else for all that the filter has found. They leave out an
+ * item that dies after `page` was read.
+ * @param {string} name
+ * @param {Filter} filter
+ * @param {string[]} conditions The filter, in words.
+ * @param {Page} page
  */
-function scope(conditions, count) {
-  if (conditions.length === 0) return ["all", `Every dead letter (${number(count)} now)`];
-  return ["matching", `Every dead letter with ${conditions.join(" and ")} (${number(count)} now)`];
+function bulkButtons(name, filter, conditions, { matching, items, as_of: readAt }) {
+  const { ids } = selection;
+  if (ids.length > 0) {
+    return changeButtons(name, { ids }, ids.length, "selected", `Each selected item (${ids.length})`);
+  }
+  if (matching === 0) return false;
+  // The clock of a worker may be ahead.
+  const shown = { ...filter, as_of: Math.max(readAt, ...items.map(({ ended }) => ended ?? 0)) };
+  const which = conditions.length > 0 ? ` with ${conditions.join(" and ")}` : "";
+  const subject = `Every dead letter${which} (${number(matching)} now)`;
+  return changeButtons(name, shown, matching, which ? "matching" : "all", subject);
 }
 
-/** @param {SubmitEvent & {target: HTMLFormElement}} event */
-function onSubmit(event) {
-  event.preventDefault();
-  location.hash = withParameters({
-    reason: event.target.querySelector("input")?.value.trim() ?? "",
-    after: "",
+/**
+ * Puts each keystroke into the address, so that the list and the buttons never have another filter
+ * than the field.
+ * @param {{target: HTMLInputElement}} event
+ */
+function onInput({ target }) {
+  clearTimeout(typing);
+  typing = window.setTimeout(() => {
+    typing = 0;
+    lookAgain();
+  }, TYPING);
+  history.replaceState(null, "", withParameters({ reason: target.value, after: "" }));
+  dispatchEvent(new Event("hashchange"));
+}
+
+function filterFields() {
+  const field = h("input.filter", {
+    type: "search",
+    placeholder: "Reason: text, or SMTP*",
+    "aria-label": "Text in the reason",
+    value: parameter("reason"),
+    oninput: onInput,
   });
-}
-
-/** @param {string} text */
-function filterFields(text) {
-  const label = "Text in the reason";
-  const field = h("input.filter", { type: "search", placeholder: label, "aria-label": label, value: text });
   const ages = AGES.map(([value, name]) => /** @type {[string, string]} */ ([value, name]));
-  return h(
-    "div.toolbar",
-    { key: "filter" },
-    h("form.actions", { onsubmit: onSubmit }, field, h("button", null, "Filter")),
-    tabs("age", ages, { after: "" }),
-  );
+  return h("div.toolbar", { key: "filter" }, h("div.actions", null, field), tabs("age", ages, { after: "" }));
 }
 
 /**
@@ -106,7 +133,7 @@ function filterFields(text) {
 function columns(name) {
   /** @type {Column<Item>[]} */
   const shown = [
-    ["Item", ({ id }) => h("a.name", { href: href("work-set", name, { item: id }) }, id)],
+    ["Item", ({ id }) => itemLink(name, id)],
     ["Last failure", (item) => reason(item.reason), "long"],
     ["Worker", ({ history: [last] }) => (last ? workerOf(last) : NONE), "extra"],
     ["Attempts", ({ attempts }) => number(attempts), "number extra"],
@@ -148,17 +175,18 @@ export function redriveButton(name, id) {
 /**
  * @param {string} name
  * @param {Filter} filter
+ * @param {number} shown The number of items that the filter has found.
  * @param {string} word The text used on the buttons.
  * @param {string} subject Begins the sentence of each dialog.
  */
-function changeButtons(name, filter, word, subject) {
+function changeButtons(name, filter, shown, word, subject) {
   return [
     actionButton("work-set", {
       verb: `Redrive ${word}`,
       title: `Redrive ${word} dead letters of ${name}`,
       effects: [`${subject} will become ready, as if it had never failed.`, "The workers run them again."],
       done: `The dead letters of ${name} were made ready again`,
-      request: { action: "redrive-dead-letters", name, filter },
+      request: { action: "redrive-dead-letters", name, filter, shown },
       isDrastic: true,
     }),
     actionButton("work-set", {
@@ -166,10 +194,10 @@ function changeButtons(name, filter, word, subject) {
       title: `Delete ${word} dead letters of ${name}`,
       effects: [
         `${subject} will be deleted, with its payload. This cannot be undone.`,
-        "An item that is no longer a dead letter stays.",
+        "An item that is no longer a dead letter stays, and so does one that has died since.",
       ],
       done: `The dead letters of ${name} were deleted`,
-      request: { action: "delete-dead-letters", name, filter },
+      request: { action: "delete-dead-letters", name, filter, shown },
       isDrastic: true,
     }),
   ];

@@ -1,10 +1,10 @@
 // Elections, with their terms.
 
 /** @import { Column, Tone } from "../parts.mjs" */
-/** @import { Candidate, Election, Term } from "../types.mjs" */
+/** @import { Candidate, Election, Holder, Term } from "../types.mjs" */
 
 import { actionButton } from "../actions.mjs";
-import { judgeElection } from "../findings.mjs";
+import { judgeElection, possibleLeader } from "../findings.mjs";
 import { dateAndClock, span } from "../format.mjs";
 import { asOf } from "../live.mjs";
 import {
@@ -46,7 +46,7 @@ export function list() {
 
 /** @param {Election} election */
 function lastTerm(election) {
-  const last = election.terms.at(election.leader ? 1 : 0);
+  const last = election.terms.at(election.leader || possibleLeader(election) ? 1 : 0);
   if (last) return [link("node", last.node), " ", ending(last)[1]];
   return faint(election.last_term === "first" ? "none" : "not recorded");
 }
@@ -58,11 +58,11 @@ export function detail(name) {
     /** @type {Column<Candidate>[]} */
     const columns = [
       ...candidateColumns("election"),
-      ["", (it) => leader && transferButton(name, leader.node, it), "number"],
+      ["", (it) => leader && transferButton(name, election, leader, it), "number"],
     ];
     const content = [
       facts([
-        ["Leader", leader ? link("node", leader.node) : NONE],
+        ["Leader", leader ? link("node", leader.node) : absentLeader(election)],
         ["Term", leader ? token(leader.token) : NONE],
         ["Leads for", age("election", leader?.since)],
         ["Term before", lastTerm(election)],
@@ -84,16 +84,26 @@ export function detail(name) {
   });
 }
 
+/** @param {Election} election */
+function absentLeader(election) {
+  const node = possibleLeader(election);
+  return node ? ["unknown: ", link("node", node), " has vanished, or leads through the other store"] : NONE;
+}
+
 /**
  * @param {string} name
- * @param {string} leader
+ * @param {Election} election
+ * @param {Holder} leader
  * @param {Candidate} candidate
  */
-function transferButton(name, leader, { node, outranked_by: rival }) {
-  const effects = [
-    `${leader} ends its work and steps down. Then ${node} leads, in a new term.`,
-    "In between, no node leads.",
-  ];
+function transferButton(name, { two_stores: pair }, leader, { node, outranked_by: rival }) {
+  const transfer = `${leader.node} ends its work and steps down. Then ${node} leads, in a new term.`;
+  const effects = pair
+    ? [
+        `If both stores allow a failover, ${transfer}`,
+        "Otherwise nothing changes, and the console says why. You can then end the term all the same.",
+      ]
+    : [transfer, "In between, no node leads."];
   const doomed = [
     `${rival} has a higher priority, and would take over again at once. So the console will refuse this.`,
   ];
@@ -102,22 +112,25 @@ function transferButton(name, leader, { node, outranked_by: rival }) {
     title: `Transfer ${name} to ${node}`,
     effects: rival ? doomed : effects,
     done: `${node} leads ${name}`,
-    request: { action: "transfer", name, to: node },
+    request: { action: "transfer", name, to: node, term: String(leader.token) },
   });
 }
 
 /** @param {Election} election */
 function terms(election) {
+  /** @param {Term} term */
+  const endBadge = (term) => {
+    if (term === election.terms[0] && possibleLeader(election))
+      return stateBadge("election", ["warn", "may go on"]);
+    return term.end === "ongoing" ? stateBadge("election", ending(term)) : badge(...ending(term));
+  };
   /** @type {Column<Term>[]} */
   const columns = [
     ["Leader", ({ node }) => link("node", node)],
     ["From", ({ since }) => (since ? dateAndClock(since) : faint("not recorded"))],
     ["Lasted", (term) => length(term, election.terms[election.terms.indexOf(term) - 1]), "number extra"],
     ["Term", (term) => (term.token === null ? NONE : token(term.token)), "number extra"],
-    [
-      "End",
-      (term) => (term.end === "ongoing" ? stateBadge("election", ending(term)) : badge(...ending(term))),
-    ],
+    ["End", endBadge],
     ["Reason", why, "long"],
   ];
   const content = table(election.terms, columns, { none: "No node has led yet.", page: "terms", size: 15 });

@@ -15,6 +15,7 @@ import {
   facts,
   faint,
   heading,
+  itemLink,
   link,
   reason,
   stateBadge,
@@ -94,7 +95,7 @@ function page(name, state) {
   };
   /** @type {Column<Item>[]} */
   const columns = [
-    ["Item", ({ id }) => h("a.name", { href: href("work-set", name, { item: id }) }, id)],
+    ["Item", ({ id }) => itemLink(name, id)],
     ["Last failure", (item) => item.reason && reason(item.reason), "long"],
     ["Attempts", ({ attempts }) => number(attempts), "number extra"],
     own[state] ?? ["Ended", ({ ended }) => when("work-set", ended), "extra"],

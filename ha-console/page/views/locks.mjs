@@ -4,7 +4,7 @@
 /** @import { Lock, QueueEntry } from "../types.mjs" */
 
 import { judgeLock } from "../findings.mjs";
-import { counted } from "../format.mjs";
+import { counted, number } from "../format.mjs";
 import {
   NONE,
   age,
@@ -27,8 +27,11 @@ export function list() {
   const columns = [
     ["Holder", ({ holders }) => nodeLinks(holders, 2)],
     ["For", ({ holders }) => age("lock", holders[0]?.since), "number extra"],
-    ["Queue", (lock) => (lock.waiters.length > 0 ? stateBadge("lock", judgeLock(lock)) : NONE)],
-    ["Kind", (lock) => faint(kindOf(lock)), "extra"],
+    [
+      "Queue",
+      (lock) => (lock.waiters.length > 0 || lock.paused ? stateBadge("lock", judgeLock(lock)) : NONE),
+    ],
+    ["Kind", (lock) => faint(kindOf(lock), typeof lock.kind === "object" && `, ${permits(lock)}`), "extra"],
     ["Note", ({ holders }) => holders[0]?.note ?? NONE, "extra"],
   ];
   return listView("lock", columns, {
@@ -43,8 +46,16 @@ export function list() {
 
 /** @param {Lock} lock */
 function kindOf({ kind }) {
-  if (typeof kind === "object") return `semaphore of ${kind.semaphore}`;
+  if (typeof kind === "object") return "semaphore";
   return kind === "mutex" ? "mutex" : "read-write lock";
+}
+
+/** After its number was lowered, a semaphore can have more taken than it has. @param {Lock} lock */
+function permits({ kind, holders }) {
+  const taken = holders.reduce((sum, { share }) => sum + (typeof share === "object" ? share.permits : 0), 0);
+  // The store does not know the number of a paused semaphore without callers.
+  const limit = typeof kind === "object" && kind.semaphore > 0 ? ` of ${number(kind.semaphore)}` : "";
+  return `${number(taken)}${limit} taken`;
 }
 
 /** @param {QueueEntry} entry */
@@ -64,6 +75,11 @@ export function detail(name) {
     const content = [
       facts([
         ["Kind", kindOf(lock)],
+        typeof lock.kind === "object" && ["Permits", permits(lock)],
+        typeof lock.kind === "object" && [
+          "Their number",
+          lock.permits_are_set ? "set by an operator" : "given by the callers",
+        ],
         ["Holders", lock.holders.length],
         ["Waiters", lock.waiters.length],
       ]),

@@ -9,7 +9,7 @@ import { actionButton } from "../actions.mjs";
 import { h } from "../dom.mjs";
 import { departures, worstProblem } from "../findings.mjs";
 import { SECOND, counted, isOf, machineOf, matcher, number, sorted, span } from "../format.mjs";
-import { holdings } from "../holdings.mjs";
+import { holdings, outlastsDrain } from "../holdings.mjs";
 import { drainOf, knowledge, look, lookUp, platform } from "../live.mjs";
 import {
   NONE,
@@ -19,7 +19,9 @@ import {
   faint,
   filterField,
   heading,
+  itemLink,
   link,
+  nameOf,
   problemsCard,
   reason,
   stateBadge,
@@ -39,6 +41,7 @@ const NOUNS = [
   ["slots", "slot"],
   ["lock", "lock"],
   ["group", "group"],
+  ["registry", "registry"],
 ];
 
 export function list() {
@@ -113,7 +116,7 @@ export function detail(name) {
   const above = [h("a", { href: href("node") }, "Nodes"), machine !== name && [" / ", link("node", machine)]];
   const beside = stateBadge("node", stateOf(name, processes.length > 0));
   return [
-    heading(name, { above, beside, actions: drainButton(name, processes.length, held) }),
+    heading(name, { above, beside, actions: drainButtons(name, processes.length > 0) }),
     problemsCard(processes.flatMap((node) => platform.things.node.get(node)?.problems ?? [])),
     process &&
       facts([
@@ -157,7 +160,7 @@ const TASK_TONES = { running: "good", standby: "idle", starting: "info", failing
 function tasksCard(tasks, reports) {
   /** @type {Column<Task>[]} */
   const columns = [
-    ["Task", ({ name }) => h("span.name", null, name)],
+    ["Task", ({ name }) => nameOf(name)],
     ["State", ({ state }) => stateBadge("node", [TASK_TONES[state] ?? "warn", state.replace("-", " ")])],
     ["For", ({ since }) => age("node", since), "number"],
     ["Last failure", (task) => task.reason && reason(task.reason), "long"],
@@ -205,7 +208,7 @@ function claims(isMeant) {
   /** @type {Column<{name: string, id: string}>[]} */
   const columns = [
     ["Work-set", ({ name }) => link("work-set", name)],
-    ["Item", ({ name, id }) => h("a.name", { href: href("work-set", name, { item: id }) }, id)],
+    ["Item", ({ name, id }) => itemLink(name, id)],
   ];
   const content = table(rows, columns, {
     none: "None among the claims that were read.",
@@ -220,10 +223,9 @@ function claims(isMeant) {
 
 /**
  * @param {string} name
- * @param {number} processes
- * @param {Holding[]} held
+ * @param {boolean} isConnected
  */
-function drainButton(name, processes, held) {
+function drainButtons(name, isConnected) {
   const drained = drainOf(name)?.name;
   if (drained !== undefined) {
     return actionButton("node", {
@@ -234,26 +236,49 @@ function drainButton(name, processes, held) {
       request: { action: "undrain", name: drained },
     });
   }
-  const led = held.filter(({ kind, waits }) => kind === "election" && !waits).map((holding) => holding.name);
+  if (!isConnected) return false;
+  // `hactl` names workers and short commands `MACHINE/TASK/PID`.
+  const task = /^(.+\/.+)\/\d+$/.exec(name)?.[1];
+  if (task) return [drainButton(task, "Drain this task"), drainButton(name, "Drain only this process", true)];
+  // The library's default is `HOST-PID`, with one more number for each further coordinator.
+  const pid = platform.things.node.get(name)?.pid;
+  return drainButton(name, "Drain", new RegExp(`-${pid}(\\D\\d+)?$`).test(name));
+}
+
+/**
+ * @param {string} name
+ * @param {string} verb
+ * @param {boolean} [hasProcessId] Whether a restart may change the name.
+ */
+function drainButton(name, verb, hasProcessId) {
+  const isMeant = (/** @type {string} */ node) => isOf(node, name);
+  const [processes, held] = [
+    platform.names("node").filter(isMeant),
+    holdings(isMeant).filter((it) => !it.waits),
+  ];
+  const led = held.filter(({ kind }) => kind === "election").map((holding) => holding.name);
   const hasSuccessor = (/** @type {string} */ election) =>
-    platform.things.election.get(election)?.candidates.some(({ node }) => !isOf(node, name));
+    platform.things.election.get(election)?.candidates.some(({ node }) => !isMeant(node));
   const orphaned = led.filter((election) => !hasSuccessor(election));
+  const kept = held.filter(outlastsDrain).map((holding) => `${KINDS[holding.kind].one} ${holding.name}`);
+  const more = kept.length > 3 ? ` and ${number(kept.length - 3)} more` : "";
   const effects = [
-    `${name} (${counted(processes, "node")}) gives up its leaderships, jobs, slots and partitions, and gets no new ones.`,
+    `${name} (${counted(processes.length, "node")}) gives up its leaderships, jobs, slots and partitions, and gets no new ones.`,
     led.length > 0 && `It leads ${led.join(", ")} now.`,
     orphaned.length > 0 && `No other node campaigns in ${orphaned.join(", ")}, so there will be no leader.`,
-    "It finishes the items and the runs that it has started, and keeps its locks.",
-    "The drain stays until you undo it, also across restarts.",
+    "It finishes the items and the runs that it has started, and keeps its locks and its entries in registries.",
+    kept.length > 0 && `So it will still hold ${kept.slice(0, 3).join(", ")}${more}.`,
+    hasProcessId
+      ? "The drain covers only this name. If its number is a process id, a restarted process is not drained."
+      : `The drain stays until you undo it, also across restarts. It covers each node named ${name} or ${name}/…`,
   ];
-  return (
-    processes > 0 &&
-    actionButton("node", {
-      verb: "Drain",
-      title: `Drain ${name}`,
-      effects: effects.filter((effect) => effect !== false),
-      done: `${name} has no work left, and can be shut down`,
-      request: { action: "drain", name },
-      isDrastic: true,
-    })
-  );
+  return actionButton("node", {
+    verb,
+    title: `Drain ${name}`,
+    effects: effects.filter((effect) => effect !== false),
+    done: `${name} has no work left, and can be shut down`,
+    doneExcept: (rest) => `${name} is drained, but ${rest}`,
+    request: { action: "drain", name },
+    isDrastic: true,
+  });
 }

@@ -1,16 +1,30 @@
 // The landing page. It answers "is all well?".
 
+/** @import { Child } from "../dom.mjs" */
 /** @import { Finding } from "../findings.mjs" */
 /** @import { Column } from "../parts.mjs" */
-/** @import { Change, Kind } from "../types.mjs" */
+/** @import { Change, Command, Kind } from "../types.mjs" */
 
 import { attemptsCard } from "../actions.mjs";
 import { h } from "../dom.mjs";
-import { judgeElection, needsAttention } from "../findings.mjs";
-import { MINUTE, SECOND, clock, counted, machineOf, number, sorted } from "../format.mjs";
+import { departedMachines, dismiss, judgeElection, needsAttention } from "../findings.mjs";
+import { MINUTE, SECOND, clock, counted, isOf, machineOf, number, sorted, span } from "../format.mjs";
+import { holdings, outlastsDrain } from "../holdings.mjs";
 import { drawLanes, earliest, legend } from "../lanes.mjs";
-import { knowledge, platform } from "../live.mjs";
-import { age, card, empty, faint, link, paged, stateBadge, table, unless, watched } from "../parts.mjs";
+import { knowledge, lookAgain, now, platform } from "../live.mjs";
+import {
+  age,
+  card,
+  empty,
+  faint,
+  link,
+  nameOf,
+  paged,
+  stateBadge,
+  table,
+  unless,
+  watched,
+} from "../parts.mjs";
 import { ALL_KINDS, KINDS, href } from "../route.mjs";
 import { sentence, toneOf } from "./timeline.mjs";
 
@@ -31,26 +45,28 @@ export function overview(found) {
 }
 
 /**
- * Reports that all is well only if every kind has current data.
+ * Reports that all is well only if the problems and every kind are current.
  * @param {Finding[]} found
+ * @param {number} departed The number of machines that have left.
  * @returns {[tone: string, title: string]}
  */
-function judge(found) {
-  const states = new Set(ALL_KINDS.map(knowledge));
+function judge(found, departed) {
+  const states = new Set([...ALL_KINDS.map(knowledge), knowledge("problems")]);
   const problems = found.filter(needsAttention).length;
   if (states.has("unknown")) return ["unknown", "The state is unknown"];
   if (problems > 0)
     return [found[0].tone, `${counted(problems, "problem")} ${problems === 1 ? "needs" : "need"} attention`];
   if (states.has("loading")) return ["unknown", "Reading the store…"];
   if (platform.last.is_recovering) return ["warn", "The store grants nothing yet"];
-  const silent = sum(platform.things.node, ({ reports }) => !reports);
-  if (silent > 0) return ["info", `No problem is known, but ${counted(silent, "node")} cannot report`];
+  const gone = `${counted(departed, "machine")} ${departed === 1 ? "is" : "are"} gone`;
+  if (departed > 0) return ["info", `No problem is known, but ${gone}`];
   return platform.things.node.size > 0 ? ["good", "All is well"] : ["idle", "No node is connected"];
 }
 
 /** @param {Finding[]} found */
 function verdict(found) {
-  const [tone, title] = judge(found);
+  const departed = knowledge("node") === "unknown" ? [] : [...departedMachines()];
+  const [tone, title] = judge(found, departed.length);
   const sign =
     { good: "M9 17l5 5l9 -11", unknown: "M12 12.5a4 4 0 1 1 6 3.5c-1.4 .8 -2 1.4 -2 3M16 23.5v0" }[tone] ??
     "M16 9v9M16 23v0";
@@ -61,30 +77,78 @@ function verdict(found) {
     h("path", { d: sign }),
   );
   const notices = found.filter((finding) => !needsAttention(finding));
+  const drains = platform.last.frame.commands.filter(({ action }) => action === "drain");
   return h(
     "section.card.verdict",
     { class: tone, "aria-label": "Health" },
     h("header", null, icon, h("h1", null, title)),
-    findingList(found.filter(needsAttention), "findings"),
-    notices.length > 0 && [h("h2.faint", null, "Needs no attention"), findingList(notices, "notices")],
+    section("Problems", found.filter(needsAttention), findingLine, false),
+    section("Left without a drain", departed, departureLine),
+    section("Drained", knowledge("node") === "unknown" ? [] : drains, drainLine),
+    section("Needs no attention", notices, findingLine),
   );
 }
 
 /**
- * @param {Finding[]} found
- * @param {string} page
+ * One list of the verdict, with its own pages.
+ * @template Row
+ * @param {string} title
+ * @param {Row[]} all
+ * @param {(row: Row) => Child} line
  */
-function findingList(found, page) {
-  const { rows, pager } = paged(found, page, ROWS);
-  const items = rows.map(({ tone, kind, name, text }) =>
-    h(
-      "li",
-      { key: `${kind} ${name}` },
-      h("span.dot", { class: tone }),
-      h("span", null, faint(KINDS[kind].one, " "), watched(kind, name), " ", text),
-    ),
+function section(title, all, line, showsTitle = true) {
+  if (all.length === 0) return false;
+  const { rows, pager } = paged(all, title.split(" ")[0].toLowerCase(), ROWS);
+  return h(
+    "div",
+    { key: title, role: "group", "aria-label": title },
+    showsTitle && h("h2.faint", null, title),
+    h("ul.findings", null, rows.map(line)),
+    pager,
   );
-  return [items.length > 0 && h("ul.findings", { key: page }, items), pager];
+}
+
+/** @param {Finding} finding */
+function findingLine({ severity, cause, kind, name, tone, text }) {
+  const subject = [
+    faint(kind ? KINDS[kind].one : "namespace"),
+    " ",
+    kind ? watched(kind, name) : nameOf(name),
+  ];
+  return h(
+    "li",
+    { key: `${kind} ${name}` },
+    h("span.dot", { class: tone, title: severity }),
+    h("span", null, subject, " ", text, " ", h("span.tag", null, cause)),
+  );
+}
+
+/** @param {[machine: string, at: number]} departure */
+function departureLine([machine, at]) {
+  const ago = now() - at < SECOND ? "just now" : `${span(now() - at)} ago`;
+  const onclick = () => {
+    dismiss(machine, at);
+    lookAgain();
+  };
+  return h(
+    "li",
+    { key: machine },
+    h("span.dot.warn"),
+    h("span", null, link("node", machine), ` left ${ago}, and is not back`),
+    h("button", { onclick, "aria-label": `Dismiss ${machine}` }, "Dismiss"),
+  );
+}
+
+/** @param {Command} drain */
+function drainLine({ name, since }) {
+  const kept = holdings((node) => isOf(node, name)).filter((it) => outlastsDrain(it) && !it.waits);
+  const rest = kept.length > 0 && [
+    `, and still holds ${KINDS[kept[0].kind].one} `,
+    link(kept[0].kind, kept[0].name),
+    kept.length > 1 && ` and ${number(kept.length - 1)} more`,
+  ];
+  const text = [link("node", name), ` has been drained for ${span(now() - since)}`, rest];
+  return h("li", { key: name }, h("span.dot.info"), h("span", null, text));
 }
 
 /** @type {<T>(things: Map<string, T>, count: (report: T) => number | boolean) => number} */
@@ -121,12 +185,8 @@ function tiles(found) {
       unknown: ["?", "unknown"],
     }[knowledge(kind)];
     const tone = found.find((finding) => finding.kind === kind)?.tone ?? "good";
-    const title = h(
-      "span",
-      null,
-      h("span.dot", { class: knowledge(kind) === "live" ? tone : "unknown" }),
-      KINDS[kind].title,
-    );
+    const isKnown = knowledge(kind) === "live" && knowledge("problems") === "live";
+    const title = h("span", null, h("span.dot", { class: isKnown ? tone : "unknown" }), KINDS[kind].title);
     return h("a.tile", { href: href(kind) }, title, h("strong", null, value), faint(below));
   });
 }

@@ -104,7 +104,8 @@ export function eventsOf(kind, name, title) {
 
 /** @param {Change | Gap} event */
 export function toneOf(event) {
-  if ("why" in event) return "unknown";
+  if ("why" in event || event.verb === "unseen") return "unknown";
+  if (event.verb === "seen") return "info";
   if (event.verb === "got") return event.kind === "election" ? "info" : "good";
   return event.verb === "lost" || event.kind === "node" ? "bad" : "idle";
 }
@@ -135,6 +136,8 @@ function predicate({ kind, verb, names, count, parts, token: term, reported_by: 
       return got ? "connected" : "left";
     case "election":
       if (verb === "got") return ["took the lead of ", thing, namesTerm && [" in term ", token(term)]];
+      if (verb === "unseen") return ["has left this store, and may still lead ", thing, " through the other"];
+      if (verb === "seen") return ["is back in this store, and still leads ", thing];
       if (reporter) return ["crashed as the leader of ", thing, ", reported by ", link("node", reporter)];
       return [
         { lost: "vanished as the leader of ", released: "stepped down from ", ended: "no longer leads " }[
@@ -146,6 +149,8 @@ function predicate({ kind, verb, names, count, parts, token: term, reported_by: 
       return [count > 1 ? `began ${number(count)} runs of ` : "began a run of ", thing];
     case "group":
       return [got ? "joined the group " : "left the group ", thing];
+    case "registry":
+      return [got ? "began to publish in " : "no longer publishes in ", thing];
     case "lock": {
       const links = names.map((name, index) => [index > 0 && ", ", link("lock", name)]);
       const what = count > 1 ? `${counted(count, "lock")}: ` : "the lock ";

@@ -17,12 +17,13 @@ import {
   empty,
   facts,
   faint,
+  itemLink,
   listView,
   nodeLinks,
   stateBadge,
   table,
 } from "../parts.mjs";
-import { href, parameter } from "../route.mjs";
+import { parameter } from "../route.mjs";
 import { redriveButton } from "./dead-letters.mjs";
 import { itemView, itemsCard } from "./items.mjs";
 
@@ -165,12 +166,13 @@ function blockedKeysCard(name) {
   /** @type {Column<{key: string, id: string}>[]} */
   const columns = [
     ["Key", ({ key }) => key],
-    ["Dead letter", ({ id }) => h("a.name", { href: href("work-set", name, { item: id }) }, id)],
+    ["Dead letter", ({ id }) => itemLink(name, id)],
     ["", ({ id }) => redriveButton(name, id), "number"],
   ];
   const hint = faint("their items wait until the dead letter is redriven or deleted");
   return (
-    blocked.length > 0 && card("Blocked keys", table(blocked, columns, { none: "", key: ({ id }) => id }), hint)
+    blocked.length > 0 &&
+    card("Blocked keys", table(blocked, columns, { none: "", key: ({ id }) => id }), hint)
   );
 }
 

@@ -3,7 +3,7 @@
 /** @import { Locator, Page } from "playwright-core" */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -22,17 +22,47 @@ function variable(name) {
   return value;
 }
 
+/** Whether the slow tests run too, as in `cargo xtask ci --full`. */
+export const IS_FULL = Boolean(process.env.HA_TEST_ALL);
+/** The options of a test that only the full tier runs. */
+export const SLOW = { skip: !IS_FULL && "needs HA_TEST_ALL" };
+
+/**
+ * Starts a program of the workspace.
+ * @param {string} name
+ * @param {string[]} args
+ */
+export function launch(name, ...args) {
+  const child = spawn(join(variable("HA_TEST_PROGRAMS"), name), args, { stdio: ["pipe", "pipe", "inherit"] });
+  const exited = once(child, "exit");
+  /** @type {string[]} */
+  const lines = [];
+  createInterface(child.stdout).on("line", (line) => lines.push(line));
+  return { child, lines, exited };
+}
+
+/**
+ * Runs `hactl` to its end.
+ * @param {string[]} args
+ * @returns {Promise<{code: number | null, stdout: string, stderr: string}>}
+ */
+export function hactlRun(args, input = "") {
+  return new Promise((resolve) => {
+    const child = execFile(join(variable("HA_TEST_PROGRAMS"), "hactl"), args, (_, stdout, stderr) =>
+      resolve({ code: child.exitCode, stdout, stderr }),
+    );
+    // A command that fails does not read all of its input.
+    child.stdin?.on("error", () => {}).end(input);
+  });
+}
+
 /**
  * Starts a program of the workspace, and waits for its first line.
  * @param {string} name
  * @param {string[]} args
  */
 export async function start(name, ...args) {
-  const child = spawn(join(variable("HA_TEST_PROGRAMS"), name), args, { stdio: ["pipe", "pipe", "inherit"] });
-  const exited = once(child, "exit");
-  /** @type {string[]} */
-  const lines = [];
-  createInterface(child.stdout).on("line", (line) => lines.push(line));
+  const { child, lines, exited } = launch(name, ...args);
   await until(`the first line of ${name}`, () => lines.length > 0 || child.exitCode !== null);
   assert.ok(lines.length > 0, `${name} has ended with ${child.exitCode}`);
   return { child, lines, exited };
@@ -124,6 +154,34 @@ export class Scene {
   begin = (node, task, name, fields) => this.play("begin", { node, name, task: { is: task, ...fields } });
 
   end = () => fetch(this.control, { method: "DELETE" });
+
+  /** The flags with which `hactl` reaches this platform. */
+  get flags() {
+    return ["--url", String(this.store), "--namespace", "shop"];
+  }
+}
+
+/**
+ * The field `items` of the step `add`.
+ * @type {(payloads: Record<string, unknown>, seconds?: number) => object}
+ */
+export const items = (payloads, seconds = 0) =>
+  Object.fromEntries(Object.entries(payloads).map(([id, payload]) => [id, [payload, seconds, {}]]));
+
+/** Sets up a platform with objects of every kind. @param {Scene} scene */
+export async function shop(scene) {
+  for (const box of ["box-1", "box-2", "box-3"]) {
+    await scene.begin(`${box}/api`, "lead", "scheduler");
+    await scene.begin(`${box}/api`, "lock", "deploy", { note: "release 17" });
+    await scene.begin(`${box}/api`, "member", "api", { labels: { version: "17" } });
+    await scene.begin(`${box}/api`, "slot", "licences", { of: 4 });
+    await scene.begin(`${box}/api`, "publish", "services", { entries: { [`api/${box}`]: "10.0.0.1:80" } });
+    await scene.begin(`${box}/api`, "use", "geocoder", { times: 2 });
+    await scene.begin(`${box}/worker`, "own", "sensors", { of: 64 });
+    await scene.begin(`${box}/worker`, "permit", "backups", { of: 2 });
+    await scene.begin(`${box}/worker`, "work", "mails", { millis: 20 });
+    await scene.begin(`${box}/worker`, "job", "invoices", { seconds: 2 });
+  }
 }
 
 /** Starts both programs. `close` ends them. */
@@ -167,6 +225,21 @@ export async function openStage() {
       if (process.env.HA_TEST_PAGE_FROM_DISK) await loadFromDisk(page);
       await page.goto(url);
       return { page, faults };
+    },
+    /**
+     * Starts `hactl console`, and opens its link. Both end with the test, which fails on a script error.
+     * @param {import("node:test").TestContext} t
+     * @param {string[]} flags
+     */
+    async console(t, flags) {
+      const hactl = await start("hactl", ...flags, "console", "--listen", "0", "--allow-changes");
+      t.after(() => hactl.child.kill());
+      const { page, faults } = await this.open(hactl.lines[0]);
+      t.after(async () => {
+        await page.context().close();
+        assert.deepEqual(faults, []);
+      });
+      return page;
     },
     async close() {
       scenes.child.stdin.end();

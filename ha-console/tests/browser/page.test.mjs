@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { after, describe, it } from "node:test";
 
-import { act, openStage, picture, region, row, shows, until, visit } from "./harness.mjs";
+import { act, items, openStage, picture, region, row, shop, shows, until, visit } from "./harness.mjs";
 
 const TOKEN = "0123456789abcdef";
 const VIEWS = [
@@ -20,6 +20,8 @@ const VIEWS = [
   "Jobs",
   "Groups",
   "Slots",
+  "Registries",
+  "Rate limits",
 ];
 
 const stage = await openStage();
@@ -28,8 +30,8 @@ after(() => stage.close());
 /**
  * Defines a test with its own platform and page. Any script error fails it.
  * @param {string} name
- * @param {{token?: string, payloads?: boolean, crashes?: boolean, below?: string}} setup With a
- *   token, the page is logged in.
+ * @param {{token?: string, payloads?: boolean, crashes?: boolean, below?: string, two_stores?: boolean}}
+ *   setup With a token, the page is logged in.
  * @param {(page: Page, scene: Scene) => Promise<void>} body
  */
 function test(name, setup, body) {
@@ -64,23 +66,34 @@ async function inTurn(page, scene, task, nodes) {
 /** @type {(page: Page, scene: Scene, path: string) => Promise<unknown>} */
 const goTo = (page, scene, path) => page.goto(`${scene.url}#/${path}`);
 
-/** @type {(payloads: Record<string, unknown>, seconds?: number) => object} */
-const items = (payloads, seconds = 0) =>
-  Object.fromEntries(Object.entries(payloads).map(([id, payload]) => [id, [payload, seconds, {}]]));
+/** How many pixels of the page or of a table are cut off. @param {Page} page */
+const overflow = (page) =>
+  page
+    .locator("html, .scroll")
+    .evaluateAll((all) => Math.max(...all.map((box) => box.scrollWidth - box.clientWidth)));
 
-/** Sets up a platform with objects of every kind. @param {Scene} scene */
-async function shop(scene) {
-  for (const box of ["box-1", "box-2", "box-3"]) {
-    await scene.begin(`${box}/api`, "lead", "scheduler");
-    await scene.begin(`${box}/api`, "lock", "deploy", { note: "release 17" });
-    await scene.begin(`${box}/api`, "member", "api", { labels: { version: "17" } });
-    await scene.begin(`${box}/api`, "slot", "licences", { of: 4 });
-    await scene.begin(`${box}/worker`, "own", "sensors", { of: 64 });
-    await scene.begin(`${box}/worker`, "permit", "backups", { of: 2 });
-    await scene.begin(`${box}/worker`, "work", "mails", { millis: 20 });
-    await scene.begin(`${box}/worker`, "job", "invoices", { seconds: 2 });
+/**
+ * Shows the dead letters of `mails`, after these items have died in this order.
+ * @param {Page} page
+ * @param {Scene} scene
+ * @param {Record<string, string>} reasons
+ */
+async function deadLetters(page, scene, reasons) {
+  await scene.begin("worker", "work", "mails", { millis: 0 });
+  await goTo(page, scene, "work-sets/mails");
+  for (const [at, [id, fail]] of Object.entries(reasons).entries()) {
+    await scene.play("add", { node: "api", name: "mails", items: items({ [id]: { fail } }) });
+    await page.getByRole("link", { name: `Dead ${at + 1}` }).waitFor();
   }
+  const list = region(page, "Items");
+  /** @type {(ids: string) => Promise<void>} */
+  const lists = (ids) =>
+    until(ids, async () => (await list.locator("a.name[href*=item]").allInnerTexts()).join("") === ids);
+  return { list, lists };
 }
+
+/** Two hosts of 40 characters that differ only in the middle. */
+const LONG_HOSTS = ["01", "02"].map((number) => `payments-worker-${number}.eu-west-1.example.org`);
 
 describe("the page", { concurrency: 3 }, () => {
   test("says that all is well, and what happened when a machine died", {}, async (page, scene) => {
@@ -91,7 +104,12 @@ describe("the page", { concurrency: 3 }, () => {
     await shows(region(page, "Health"), "All is well");
 
     await scene.play("kill", { node: "box-1/api" });
-    await shows(region(page, "Health"), /1 problem needs attention.*box-1 left/);
+    await shows(region(page, "Health"), /No problem is known, but 1 machine is gone.*box-1 left/);
+    await picture(page, "left");
+    await page.getByRole("button", { name: "Dismiss box-1" }).click();
+    await shows(region(page, "Health"), "All is well");
+    await page.reload();
+    await shows(region(page, "Health"), "All is well");
     await shows(row(region(page, "Leaders"), "timers"), "box-2/api");
     await visit(page, "Elections", "timers");
     await shows(row(region(page, "Terms"), "box-1/api"), "vanished");
@@ -124,7 +142,10 @@ describe("the page", { concurrency: 3 }, () => {
     await scene.play("crash", { node: "box-1/api", reporter: "box-1/watcher" });
     await shows(row(region(page, "Terms"), "box-1/api"), /crashed.*reported by box-1\/watcher/);
     await visit(page, "Timeline");
-    await shows(region(page, "Events"), "box-1/api crashed as the leader of timers, reported by box-1/watcher");
+    await shows(
+      region(page, "Events"),
+      "box-1/api crashed as the leader of timers, reported by box-1/watcher",
+    );
   });
 
   test("shows the queue of a lock, and what each node holds and waits for", {}, async (page, scene) => {
@@ -223,17 +244,8 @@ describe("the page", { concurrency: 3 }, () => {
   );
 
   test("filters dead letters, and redrives or deletes a selection", { token: TOKEN }, async (page, scene) => {
-    await scene.begin("worker", "work", "mails", { millis: 0 });
-    await goTo(page, scene, "work-sets/mails");
     const reasons = { b: "Timeout", c: "no such user", a: "timeout", d: "too large" };
-    for (const [at, [id, fail]] of Object.entries(reasons).entries()) {
-      await scene.play("add", { node: "api", name: "mails", items: items({ [id]: { fail } }) });
-      await page.getByRole("link", { name: `Dead ${at + 1}` }).waitFor();
-    }
-    const list = region(page, "Items");
-    /** @type {(ids: string) => Promise<void>} */
-    const lists = (ids) =>
-      until(ids, async () => (await list.locator("a.name[href*=item]").allInnerTexts()).join("") === ids);
+    const { list, lists } = await deadLetters(page, scene, reasons);
     const filter = async (/** @type {string} */ text) => {
       await list.getByLabel("Text in the reason").fill(text);
       await page.keyboard.press("Enter");
@@ -264,6 +276,186 @@ describe("the page", { concurrency: 3 }, () => {
     await list.getByRole("link", { name: "c", exact: true }).click();
     await shows(row(region(page, "Last attempts"), "worker"), /\d:\d\d.*workerfailedno such user/);
   });
+
+  test(
+    "deletes only the dead letters that its filter and its list show",
+    { token: TOKEN },
+    async (page, scene) => {
+      const reasons = { a: "SMTP 550", b: "Timeout", c: "SMTP 421", d: "no SMTP server" };
+      const { list, lists } = await deadLetters(page, scene, reasons);
+      const [field, dialog] = [list.getByLabel("Text in the reason"), page.getByRole("dialog")];
+      await field.pressSequentially("Timeout");
+      await list.getByRole("link", { name: "Last hour" }).click();
+      await act(
+        page,
+        "Delete matching dead letters of mails",
+        /“Timeout” in the reason.*1 now/,
+        /deleted: 1\)/,
+      );
+      assert.equal(await field.inputValue(), "Timeout");
+
+      await field.fill("SMTP*");
+      await lists("ca");
+      await page.getByRole("button", { name: "Delete matching dead letters of mails" }).click();
+      await shows(dialog, /matches “SMTP\*”.*2 now/);
+      await scene.play("add", { node: "api", name: "mails", items: items({ e: { fail: "SMTP 554" } }) });
+      await lists("eca");
+      await dialog.getByRole("button", { name: "Delete matching" }).click();
+      await shows(dialog.getByRole("status"), /Done.*deleted: 2\)/);
+      await page.keyboard.press("Escape");
+      await field.fill("");
+      await lists("ed");
+    },
+  );
+
+  test("says so if selected dead letters have gone meanwhile", { token: TOKEN }, async (page, scene) => {
+    const { list, lists } = await deadLetters(page, scene, { a: "bad", b: "bad", c: "bad" });
+    const dialog = page.getByRole("dialog");
+    for (const [listed, ids, answer] of /** @type {const} */ ([
+      ["cba", ["a"], /Refused.*none of these items is a dead letter any more/],
+      ["cb", ["b", "c"], /Done.*redriven: 1 of 2/],
+    ])) {
+      await lists(listed);
+      for (const id of ids) await list.getByLabel(`Select ${id}`).check();
+      await page.getByRole("button", { name: "Redrive selected dead letters of mails" }).click();
+      await scene.play("remove", { node: "api", name: "mails", ids: [ids[0]] });
+      await dialog.getByRole("button", { name: "Redrive selected" }).click();
+      await shows(dialog.getByRole("status"), answer);
+      await page.keyboard.press("Escape");
+    }
+  });
+
+  test("counts the permits of a semaphore, and says who gave their number", {}, async (page, scene) => {
+    const main = page.getByRole("main");
+    await goTo(page, scene, "locks/builds");
+    for (const [at, weight] of [2, 1, 2, 1].entries()) {
+      await inTurn(page, scene, ["permit", "builds", { of: 8, weight }], [`box-${at}`]);
+    }
+    await shows(main, /6 of 8 taken.*given by the callers/);
+    for (const name of ["builds", "unused"])
+      await scene.play("set-permits", { node: "box-0", name, permits: 6 });
+    await shows(main, /6 of 6 taken.*set by an operator/);
+    await picture(page, "semaphore");
+    await visit(page, "Locks");
+    await shows(row(page, "builds"), "semaphore, 6 of 6 taken");
+    await visit(page, "Locks", "unused");
+    await shows(main, /unusedfree.*0 of 6 taken/);
+    await scene.play("pause-semaphore", { node: "box-0", name: "unused" });
+    await shows(main, /unusedpaused/);
+  });
+
+  test(
+    "shows one term with a gap while a leader has only its other store",
+    { two_stores: true },
+    async (page, scene) => {
+      await goTo(page, scene, "elections/database");
+      await inTurn(page, scene, ["lead", "database"], ["box-1"]);
+      await shows(region(page, "Terms"), "goes on");
+      await scene.play("cut", { node: "box-1" });
+      await scene.play("expire", { node: "box-1" });
+      await shows(
+        page.getByRole("main"),
+        /leader unknown.*box-1 has vanished, or leads through the other store/,
+      );
+      await shows(row(region(page, "Terms"), "box-1"), "may go on");
+      await picture(page, "leader-unknown");
+
+      await scene.play("heal", { node: "box-1" });
+      await shows(region(page, "Terms"), "goes on");
+      await visit(page, "Timeline");
+      await shows(region(page, "Events"), /still leads database.*may still lead database through the other/);
+      const events = await region(page, "Events").innerText();
+      assert.equal(events.match(/took the lead/g)?.length, 1, events);
+      assert.doesNotMatch(events, /vanished|no longer leads/);
+      assert.equal(await page.locator(".lanes .doubt").count(), 1);
+      await picture(page, "two-stores");
+    },
+  );
+
+  test(
+    "asks again before it ends a term without a failover",
+    { token: TOKEN, two_stores: true },
+    async (page, scene) => {
+      await goTo(page, scene, "elections/database");
+      await inTurn(page, scene, ["lead", "database"], ["box-1", "box-2"]);
+      for (const node of ["box-1", "box-2"]) await scene.play("cut-second", { node });
+      await shows(page.getByRole("main"), "no failover is possible now");
+      const dialog = page.getByRole("dialog");
+      await act(
+        page,
+        "Transfer database to box-2",
+        /If both stores allow a failover/,
+        /Refused.*Nothing has changed/,
+      );
+
+      await visit(page, "Nodes", "box-1");
+      await act(page, "Drain box-1", /It leads database now/, /Refused/);
+      await visit(page, "Elections", "database");
+      await page.getByRole("button", { name: "Transfer database to box-2" }).click();
+      await dialog.getByRole("button", { name: "Transfer" }).click();
+      await shows(dialog.getByRole("status"), /Refused.*If you continue/);
+      assert.doesNotMatch(await dialog.innerText(), /--/);
+      await picture(page, "without-failover");
+      await dialog.getByRole("button", { name: "Continue without failover" }).click();
+      await shows(row(region(page, "Terms"), "box-1"), "handed over");
+    },
+  );
+
+  test("transfers only the term that its dialog names", { token: TOKEN }, async (page, scene) => {
+    await goTo(page, scene, "elections/timers");
+    await inTurn(page, scene, ["lead", "timers"], ["box-1", "box-2"]);
+    const dialog = page.getByRole("dialog");
+    await page.getByRole("button", { name: "Transfer timers to box-2" }).click();
+    await shows(dialog, "box-1 ends its work");
+    for (const node of ["box-2", "box-1"]) await scene.play("leave", { node });
+    await scene.begin("box-3", "lead", "timers");
+    await shows(row(region(page, "Terms"), "box-3"), "goes on");
+    await scene.begin("box-2", "lead", "timers");
+    await shows(region(page, "Candidates"), "box-2");
+    await dialog.getByRole("button", { name: "Transfer" }).click();
+    await shows(dialog.getByRole("status"), /Refused.*"box-3" leads in a new term now/);
+  });
+
+  test("does not look logged in after a link with a wrong token", { token: TOKEN }, async (page, scene) => {
+    await page.goto(`${scene.url}#login=${TOKEN.toUpperCase()}`);
+    await shows(page.getByRole("alert"), /not logged in.*token of this tab was wrong/);
+    await page.getByRole("button", { name: "Log in" }).waitFor();
+    await page.goto(`${scene.url}#login=${TOKEN}`);
+    await page.getByRole("alert").waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Log out" }).waitFor();
+  });
+
+  test(
+    "shows the entries of a registry with their nodes, and rate limits",
+    { token: TOKEN },
+    async (page, scene) => {
+      await scene.begin("box-1", "publish", "services", {
+        entries: { "billing/v2": "10.0.0.1:80", mail: "10.0.0.1:25" },
+      });
+      await scene.begin("box-1", "use", "geocoder", { times: 3 });
+      await visit(page, "Registries");
+      await shows(row(page, "services"), /2box-1/);
+      await page.keyboard.press("/");
+      await page.keyboard.type("billing");
+      await shows(page.getByRole("option"), /billing\/v2.*entry of box-1 in services/);
+      await picture(page, "search");
+      await page.keyboard.press("Enter");
+      await shows(row(region(page, "Entries"), "box-1"), /billing\/v2.*11 bytes/);
+      assert.doesNotMatch(await page.getByRole("main").innerText(), /mail|10\.0\.0/);
+      await picture(page, "registry");
+
+      await visit(page, "Nodes", "box-1");
+      await shows(row(region(page, "Holds"), "services"), "publishes 2 entries: billing/v2, mail");
+      await act(
+        page,
+        "Drain box-1",
+        /still hold registry services/,
+        /drained, but it still holds registry "services"/,
+      );
+      await visit(page, "Rate limits", "geocoder");
+      await shows(page.getByRole("main"), /Window1\sh.*Uses at the last call3/);
+    },
+  );
 
   test("shows a blocked key, and frees it by a redrive", { token: TOKEN }, async (page, scene) => {
     const steps = items({ "step-1": { fail: "no such host" }, "step-2": {} });
@@ -388,6 +580,9 @@ describe("the page", { concurrency: 3 }, () => {
     await scene.begin(text, "own", text, { of: 2 });
     await scene.begin(text, "slot", text, { of: 2 });
     await scene.begin(text, "member", text, { labels: { [text]: text } });
+    // A key cannot have control characters.
+    await scene.begin(text, "publish", text, { entries: { [markup]: text } });
+    await scene.begin(text, "use", text, { times: 1 });
     await scene.begin(text, "job", text, { seconds: 1, failure: markup });
     await scene.play("add", {
       node: text,
@@ -410,6 +605,8 @@ describe("the page", { concurrency: 3 }, () => {
     }
     await visit(page, "Nodes", shown);
     await isText(region(page, "Tasks"));
+    await visit(page, "Registries", shown);
+    await isText(region(page, "Entries").locator(".reason"));
     await visit(page, "Elections", shown);
     await isText(region(page, "Terms"));
     await visit(page, "Work-sets", shown);
@@ -469,6 +666,45 @@ describe("the page", { concurrency: 3 }, () => {
     },
   );
 
+  test("cuts off no column for long names, and keeps them apart on a phone", {}, async (page, scene) => {
+    const election = "settlement-batch-director";
+    await scene.begin("box-1", "lead", "timers");
+    await goTo(page, scene, `elections/${election}`);
+    await inTurn(page, scene, ["lead", election], LONG_HOSTS);
+    for (const host of LONG_HOSTS)
+      await scene.begin(host, "lock", `${election}-deployment`, { note: "release 17" });
+    await scene.play("stop", { node: LONG_HOSTS[0], name: election });
+    await shows(row(region(page, "Terms"), LONG_HOSTS[1]), "goes on");
+    await scene.begin(LONG_HOSTS[0], "lead", election);
+    for (const view of ["Elections", "Nodes", "Locks", "Overview"]) {
+      await visit(page, view);
+      await shows(view === "Overview" ? region(page, "Leaders") : page.locator("table"), "example.org");
+      assert.equal(await overflow(page), 0, `${view} is too wide`);
+      await picture(page, `long-names-${view}`);
+    }
+
+    await page.setViewportSize({ width: 360, height: 740 });
+    for (const view of ["Overview", "Timeline"]) {
+      await visit(page, view);
+      const events = region(page, view === "Overview" ? "Latest changes" : "Events");
+      await shows(events, "took the lead");
+      await picture(page, `long-names-phone-${view}`);
+      const labels = await page.locator(".lanes .label").allTextContents();
+      assert.equal(new Set(labels).size, 3, labels.join(" "));
+      // The text after a name continues on the name's last line, or below it.
+      const jumps = await events.locator(".name").evaluateAll(
+        (names) =>
+          names.filter((name) => {
+            if (!name.nextSibling) return false;
+            const range = document.createRange();
+            range.selectNode(name.nextSibling);
+            return range.getBoundingClientRect().top < name.getBoundingClientRect().bottom - 25;
+          }).length,
+      );
+      assert.equal(jumps, 0, view);
+    }
+  });
+
   test("fits the width of a phone", { token: TOKEN }, async (page, scene) => {
     await shop(scene);
     await scene.play("hold", { node: `box-1/${"n".repeat(120)}`, names: ["l".repeat(200)] });
@@ -484,6 +720,7 @@ describe("the page", { concurrency: 3 }, () => {
       ["Work-sets", "mails", "order-1"],
       ["Work-sets", "mails"],
       ["Jobs", "invoices"],
+      ["Registries", "services"],
     ];
     for (const [view, ...names] of [...details, ...VIEWS.map((name) => [name])]) {
       await visit(page, view, ...names);
@@ -496,10 +733,7 @@ describe("the page", { concurrency: 3 }, () => {
         assert.ok(box && box.width > 250, `the reason in ${names} has ${box?.width} pixels`);
         await picture(page, `phone-${names.at(-1)?.replace("/", "-")}`);
       }
-      const overflow = await page
-        .locator("html, .scroll")
-        .evaluateAll((all) => Math.max(...all.map((box) => box.scrollWidth - box.clientWidth)));
-      assert.ok(overflow <= 0, `${view} ${names} is ${overflow} pixels too wide`);
+      assert.equal(await overflow(page), 0, `${view} ${names} is too wide`);
       if (view === "Overview") await picture(page, "phone");
     }
   });

@@ -7,9 +7,12 @@ import { join } from "node:path";
 import { after, describe, it } from "node:test";
 
 import {
+  IS_FULL,
   PATIENCE,
   act,
   freePort,
+  hactlRun,
+  launch,
   openStage,
   picture,
   region,
@@ -32,10 +35,9 @@ describe("hactl console", { concurrency: true }, () => {
   it("prints a link that logs in, makes changes, and ends by a signal while a page is open", async (t) => {
     const scene = await stage.scene({ store: "local" });
     await scene.play("add", { node: "api", name: "mails", items: { "order-1": [{ to: "ann" }, 0, {}] } });
-    const store = ["--url", String(scene.store), "--namespace", "shop"];
     const hactl = await start(
       "hactl",
-      ...store,
+      ...scene.flags,
       "console",
       "--listen",
       "0",
@@ -71,6 +73,68 @@ describe("hactl console", { concurrency: true }, () => {
     await shows(region(page, "Tasks"), /bot.*exit code 3/);
     await visit(page, "Elections", "bot");
     await shows(region(page, "Terms"), /box-1\/bot.*failed.*exit code 3/);
+    assert.deepEqual(faults, []);
+    await page.close();
+  });
+
+  it("names the lock that a drained node still holds", async (t) => {
+    const store = ["--url", `local://${folder}/drain.db`, "--node", "box-1"];
+    const run = ["run", "--lock", "deploy", "--", "sh", "-c", "echo began; exec sleep 3000"];
+    const node = await start("hactl", "--quiet", ...store, ...run);
+    t.after(() => node.child.kill());
+    const page = await stage.console(t, store);
+    await visit(page, "Nodes");
+    await shows(page.locator("table"), "lock deploy");
+    await page.getByRole("link", { name: /^box-1\/deploy/ }).click();
+    await page.getByRole("link", { name: "box-1", exact: true }).click();
+    await act(
+      page,
+      "Drain box-1",
+      /still hold lock deploy/,
+      /^Donebox-1 is drained, but it still holds lock "deploy"\.$/,
+    );
+    await visit(page, "Overview");
+    await shows(region(page, "Health"), /box-1 has been drained for .*, and still holds lock deploy/);
+    await picture(page, "drained");
+  });
+
+  it("drains a worker so that it stays drained after a restart", async (t) => {
+    const store = ["--quiet", "--url", `local://${folder}/worker.db`, "--node", "box-1"];
+    const startWorker = () => launch("hactl", ...store, "work-set", "run", "mails", "--", "true");
+    let worker = startWorker();
+    t.after(() => worker.child.kill());
+    const page = await stage.console(t, store);
+    await visit(page, "Nodes", `box-1/mails/${worker.child.pid}`);
+    await picture(page, "worker");
+    await act(page, "Drain box-1/mails", /also across restarts/, /Done/);
+    worker.child.kill();
+    await worker.exited;
+
+    await hactlRun([...store, "work-set", "add", "mails", "order-1"]);
+    worker = startWorker();
+    await visit(page, "Nodes");
+    await shows(row(page, `box-1/mails/${worker.child.pid}`), "drained");
+    await visit(page, "Work-sets", "mails", "Ready 1");
+    await shows(region(page, "Items"), "order-1");
+    await visit(page, "Nodes", `box-1/mails/${worker.child.pid}`);
+    await act(page, "Undrain box-1/mails", /gets jobs/, /Done/);
+    await visit(page, "Work-sets", "mails", "Done");
+    await shows(region(page, "Items"), "order-1");
+  });
+
+  it("opens the view of an address once its store is there", async (t) => {
+    const scene = await stage.scene({ store: "redis" });
+    t.after(scene.end);
+    await scene.play("server", { gets: "kill" });
+    const port = await freePort();
+    const hactl = launch("hactl", "--quiet", ...scene.flags, "console", "--public", "--listen", String(port));
+    t.after(() => hactl.child.kill());
+    await until("the port", () => fetch(`http://127.0.0.1:${port}/`).catch(() => false));
+    const { page, faults } = await stage.open(`http://127.0.0.1:${port}/#/locks/deploy`);
+    await shows(page.getByRole("main"), /waits for the store.*keeps trying/);
+    await picture(page, "waiting");
+    await scene.play("server", { gets: "restart" });
+    await shows(page.getByRole("main"), /deploy.*No node holds this lock/);
     assert.deepEqual(faults, []);
     await page.close();
   });
@@ -134,7 +198,6 @@ describe("hactl console", { concurrency: true }, () => {
 
 describe("platform --console", () => {
   it("waits for a browser, which then sees a box die", async (t) => {
-    const isWhole = Boolean(process.env.HA_TEST_ALL);
     const flags = ["--console", "--json", "--patience", "10", "--output", join(folder, "run")];
     const platform = await start("platform", ...flags, "--url", `local://${folder}/platform.db`);
     t.after(async () => {
@@ -152,7 +215,7 @@ describe("platform --console", () => {
     await shows(region(page, "Health"), new RegExp(`${dead} left ([4-9]|\\d\\d)`));
     await picture(page, "platform");
 
-    if (isWhole) {
+    if (IS_FULL) {
       await until("the verdict", () => platform.lines.at(-1)?.includes('"checks"'), 5 * PATIENCE);
       await page.reload();
       await visit(page, "Timeline");

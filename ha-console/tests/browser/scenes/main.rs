@@ -4,8 +4,10 @@
 //! with its own store and console. `POST /<number>` runs one of the scene's [`Step`]s.
 #![expect(clippy::print_stdout, reason = "the tests read the address from there")]
 
+mod clock;
 mod scene;
 mod store;
+mod task;
 
 use std::sync::Arc;
 

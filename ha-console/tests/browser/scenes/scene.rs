@@ -1,32 +1,37 @@
 //! One test platform with its console, and the steps that its nodes can run.
 
 use std::collections::BTreeMap;
-use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use axum::Router;
+use axum::routing::get;
 use futures_util::future::try_join_all;
 use ha::Coordinator;
 use ha::config::CoordinatorBuilder;
-use ha::group::Profile;
-use ha::inspect::{TaskInfo, TaskState};
-use ha::job::Schedule;
-use ha::runtime::{IoThread, Process, Processes};
-use ha::work_set::{Failure, Item, OnDeadLetter};
+use ha::memory::MemoryBackend;
+use ha::runtime::{IoThread, Process, Processes, Runtime};
+use ha::spi::{Backend, Collection, Name, Naming, Session, SessionRequest, Txn};
+use ha::work_set::{Item, OnDeadLetter};
+use ha_conformance::servers::Proxy;
 use ha_console::{Console, Login};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
-use crate::store::Store;
+use crate::clock::Skewed;
+use crate::store::{Intervention, Store};
+use crate::task::{Task, keep};
 
+const NAMESPACE: &str = "shop";
 /// The name of the console's observer.
 const CONSOLE: &str = "console";
 /// Long enough that no session expires on its own, however busy the machine is.
 const TTL: Duration = Duration::from_secs(40);
+/// A leader notices the loss of a store at its first late renewal. A term outlasts an expiry there.
+const SECOND_TTL: Duration = Duration::from_secs(6);
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -39,11 +44,25 @@ pub(crate) struct Setup {
     crashes: bool,
     /// The path at which a service mounts the console.
     below: Option<String>,
+    /// The elections also use a second store, in memory.
+    two_stores: bool,
+    /// Replaces [`TTL`], in seconds.
+    ttl: Option<u64>,
+    /// What happens to the server before its first use.
+    first: Option<Intervention>,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Step {
+    /// The node connects with a wall clock that is ahead by this many seconds, or through a proxy.
+    Connect {
+        node: String,
+        #[serde(default)]
+        clock: i64,
+        #[serde(default)]
+        proxy: bool,
+    },
     /// The node starts a task, connecting first if necessary.
     Begin {
         node: String,
@@ -83,48 +102,45 @@ pub(crate) enum Step {
     Leave {
         node: String,
     },
-    /// The console can no longer reach the store.
-    Cut,
-    Heal,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(tag = "is", rename_all = "kebab-case", deny_unknown_fields)]
-pub(crate) enum Task {
-    Lead {
-        priority: Option<i32>,
-        note: Option<String>,
+    /// The node, or else the console, can no longer reach the store.
+    Cut {
+        node: Option<String>,
     },
-    Lock {
-        note: Option<String>,
+    Heal {
+        node: Option<String>,
     },
-    Permit {
-        of: u32,
+    /// The session of the node ends, while its process continues.
+    Expire {
+        node: String,
     },
-    Slot {
-        of: u32,
+    /// The node can no longer reach the second store.
+    CutSecond {
+        node: String,
     },
-    Member {
-        labels: BTreeMap<String, String>,
+    /// The node sets the number of permits of a semaphore.
+    SetPermits {
+        node: String,
+        name: String,
+        permits: u32,
     },
-    Own {
-        of: u32,
+    PauseSemaphore {
+        node: String,
+        name: String,
     },
-    /// Adds these named partitions, and runs the first.
-    Name {
-        list: Vec<String>,
+    /// The node removes these items.
+    Remove {
+        node: String,
+        name: String,
+        ids: Vec<String>,
     },
-    /// Dead-letters a `fail` item on its first attempt, and never finishes a `hang` item.
-    Work {
-        millis: u64,
+    /// A session that is no node writes an entry, as a foreign or an old program would.
+    Put {
+        collection: Vec<String>,
+        name: String,
+        value: String,
     },
-    Job {
-        seconds: u64,
-        failure: Option<String>,
-    },
-    /// Reports that the task is failing.
-    Fail {
-        reason: String,
+    Server {
+        gets: Intervention,
     },
 }
 
@@ -136,19 +152,29 @@ pub(crate) struct Scene {
     /// All nodes share it, so that two hundred of them are cheap.
     thread: IoThread,
     store: Store,
+    second_store: Option<MemoryBackend>,
+    /// The owners of the entries of [`Step::Put`].
+    sessions: Vec<Arc<dyn Session>>,
+    ttl: Duration,
     detects_crashes: bool,
 }
 
 struct Node {
     coordinator: Coordinator,
+    second: Option<Coordinator>,
+    proxy: Option<Proxy>,
     tasks: BTreeMap<String, JoinSet<Result<(), ha::Error>>>,
 }
 
 impl Scene {
     pub(crate) async fn start(setup: Setup) -> anyhow::Result<Self> {
         let backend = setup.store.unwrap_or_else(|| "memory".into());
-        let store = tokio::task::spawn_blocking(move || Store::start(&backend)).await??;
-        let observer = builder(&store, CONSOLE)?.observer().connect().await?;
+        let mut store = tokio::task::spawn_blocking(move || Store::start(&backend)).await??;
+        if let Some(intervention) = setup.first {
+            tokio::task::block_in_place(|| store.intervene(intervention))?;
+        }
+        let ttl = setup.ttl.map_or(TTL, Duration::from_secs);
+        let observer = builder(store.backend()?, CONSOLE, ttl).observer().connect().await?;
         let mut console = Console::new(observer.clone()).public();
         if let Some(token) = &setup.token {
             console = console.allow_changes(Login::new(token)?);
@@ -157,14 +183,26 @@ impl Scene {
             console = console.show_payloads();
         }
         let routes = match &setup.below {
-            Some(path) => Router::new().nest_service(path, console.into_router()),
+            Some(path) => Router::new()
+                .route("/", get(async || "the service"))
+                .nest_service(path, console.into_router()),
             None => console.into_router(),
         };
         let (listener, mut server) = (TcpListener::bind("127.0.0.1:0").await?, JoinSet::new());
         let url = format!("http://{}{}", listener.local_addr()?, setup.below.as_deref().unwrap_or("/"));
         server.spawn(axum::serve(listener, routes).into_future());
-        let (nodes, thread) = (BTreeMap::new(), IoThread::start()?);
-        Ok(Self { url, observer, server, nodes, thread, store, detects_crashes: setup.crashes })
+        Ok(Self {
+            url,
+            observer,
+            server,
+            nodes: BTreeMap::new(),
+            thread: IoThread::start()?,
+            store,
+            second_store: setup.two_stores.then(MemoryBackend::new),
+            sessions: Vec::new(),
+            ttl,
+            detects_crashes: setup.crashes,
+        })
     }
 
     pub(crate) fn store_url(&self) -> Option<&str> {
@@ -174,9 +212,10 @@ impl Scene {
 
     pub(crate) async fn play(&mut self, step: Step) -> anyhow::Result<Value> {
         match step {
+            Step::Connect { node, clock, proxy } => Box::pin(self.connect(&node, clock, proxy)).await?,
             Step::Begin { node, name, task } => {
                 let node = self.node(&node).await?;
-                let work = Box::pin(task.run(node.coordinator.clone(), name.clone()));
+                let work = Box::pin(task.run(node.coordinator.clone(), node.second.clone(), name.clone()));
                 node.tasks.entry(name).or_default().spawn(work);
             }
             Step::Hold { node, names } => self.node(&node).await?.hold(names).await?,
@@ -194,26 +233,25 @@ impl Scene {
                 }
                 work.add_all(items).await?;
             }
-            Step::Kill { node } => {
-                let faults = self.store.faults()?;
-                faults.cut(&node);
-                faults.expire(&node);
-                self.nodes.remove(&node).context("no such node")?.leave().await;
-                faults.heal(&node);
-            }
-            Step::Crash { node, reporter } => {
-                let (reporter, faults) =
-                    (self.node(&reporter).await?.coordinator.clone(), self.store.faults()?);
-                faults.cut(&node);
-                anyhow::ensure!(
-                    reporter.report_crashes(|it| it.node == node).await?.len() == 1,
-                    "not reported"
-                );
-                self.nodes.remove(&node).context("no such node")?.leave().await;
-            }
+            Step::Kill { node } => self.kill(&node).await?,
+            Step::Crash { node, reporter } => self.crash(&node, &reporter).await?,
             Step::Leave { node } => self.nodes.remove(&node).context("no such node")?.leave().await,
-            Step::Cut => self.store.faults()?.cut(CONSOLE),
-            Step::Heal => self.store.faults()?.heal(CONSOLE),
+            Step::Cut { node } => self.cut(node.as_deref().unwrap_or(CONSOLE))?,
+            Step::Heal { node } => self.store.faults()?.heal(node.as_deref().unwrap_or(CONSOLE)),
+            Step::Expire { node } => self.store.faults()?.expire(&node),
+            Step::CutSecond { node } => self.second_store.as_ref().context("one store")?.faults().cut(&node),
+            Step::SetPermits { node, name, permits } => {
+                self.node(&node).await?.coordinator.steer().set_permits(&name, permits).await?;
+            }
+            Step::PauseSemaphore { node, name } => {
+                self.node(&node).await?.coordinator.steer().pause_semaphore(&name).await?;
+            }
+            Step::Remove { node, name, ids } => {
+                let work = self.node(&node).await?.coordinator.work_set::<Value>(&name)?;
+                work.remove(ids.iter().map(String::as_str)).await?;
+            }
+            Step::Put { collection, name, value } => self.put(&collection, &name, value).await?,
+            Step::Server { gets } => tokio::task::block_in_place(|| self.store.intervene(gets))?,
         }
         let Store::Memory(memory) = &self.store else { return Ok(Value::Null) };
         Ok(json!({ "reads": memory.stats().lists, "sessions": memory.stats().sessions_opened }))
@@ -225,22 +263,71 @@ impl Scene {
         self.thread.stop();
     }
 
+    async fn kill(&mut self, node: &str) -> anyhow::Result<()> {
+        let faults = self.store.faults()?;
+        faults.cut(node);
+        faults.expire(node);
+        self.nodes.remove(node).context("no such node")?.leave().await;
+        faults.heal(node);
+        Ok(())
+    }
+
+    async fn crash(&mut self, node: &str, reporter: &str) -> anyhow::Result<()> {
+        let reporter = self.node(reporter).await?.coordinator.clone();
+        self.store.faults()?.cut(node);
+        anyhow::ensure!(reporter.report_crashes(|it| it.node == node).await?.len() == 1, "not reported");
+        self.nodes.remove(node).context("no such node")?.leave().await;
+        Ok(())
+    }
+
+    fn cut(&self, node: &str) -> anyhow::Result<()> {
+        match self.nodes.get(node).and_then(|node| node.proxy.as_ref()) {
+            Some(proxy) => proxy.cut(),
+            None => self.store.faults()?.cut(node),
+        }
+        Ok(())
+    }
+
+    async fn put(&mut self, collection: &[String], name: &str, value: String) -> anyhow::Result<()> {
+        let segments: Vec<&str> = collection.iter().map(String::as_str).collect();
+        let key = Collection::parse(&segments)?.key(Name::parse(name)?);
+        let runtime = Arc::new(self.thread.runtime());
+        let request = SessionRequest::observer(Name::parse(NAMESPACE)?, Name::parse("foreign")?, runtime);
+        let session = self.store.backend()?.open_session(request.with_ttl(self.ttl)).await?;
+        let outcome = session.commit(Txn::new().create_owned(key, value, Naming::Unique)).await?;
+        anyhow::ensure!(outcome.is_committed(), "the entry exists");
+        self.sessions.push(session);
+        Ok(())
+    }
+
     async fn node(&mut self, name: &str) -> anyhow::Result<&mut Node> {
         if !self.nodes.contains_key(name) {
-            let runtime = Arc::new(self.thread.runtime());
-            let mut builder = builder(&self.store, name)?.runtime(runtime);
-            if self.detects_crashes {
-                builder = builder.crash_detection().processes(Arc::new(Pid(self.nodes.len().try_into()?)));
-            }
-            let coordinator = builder.connect().await?;
-            self.nodes.insert(name.to_owned(), Node { coordinator, tasks: BTreeMap::new() });
+            Box::pin(self.connect(name, 0, false)).await?;
         }
         self.nodes.get_mut(name).context("no such node")
     }
+
+    async fn connect(&mut self, name: &str, seconds_ahead: i64, has_proxy: bool) -> anyhow::Result<()> {
+        let runtime: Arc<dyn Runtime> =
+            Arc::new(Skewed { real: Arc::new(self.thread.runtime()), seconds_ahead });
+        let (backend, proxy) = has_proxy.then(|| self.store.behind_proxy()).transpose()?.unzip();
+        let backend = backend.map_or_else(|| self.store.backend(), Ok)?;
+        let mut first = builder(backend, name, self.ttl).runtime(Arc::clone(&runtime));
+        if self.detects_crashes {
+            first = first.crash_detection().processes(Arc::new(Pid(self.nodes.len().try_into()?)));
+        }
+        let coordinator = first.connect().await?;
+        let second = match self.second_store.clone() {
+            Some(store) => Some(builder(Arc::new(store), name, SECOND_TTL).runtime(runtime).connect().await?),
+            None => None,
+        };
+        self.nodes.insert(name.to_owned(), Node { coordinator, second, proxy, tasks: BTreeMap::new() });
+        Ok(())
+    }
 }
 
-fn builder(store: &Store, node: &str) -> anyhow::Result<CoordinatorBuilder> {
-    Ok(Coordinator::builder(store.backend()?).namespace("shop").node(node).ttl(TTL))
+fn builder(backend: Arc<dyn Backend>, node: &str, ttl: Duration) -> CoordinatorBuilder {
+    Coordinator::builder(backend).namespace(NAMESPACE).node(node).ttl(ttl)
 }
 
 /// The process of a node on a simulated host.
@@ -270,66 +357,9 @@ impl Node {
 
     async fn leave(self) {
         drop(self.tasks);
-        drop(self.coordinator.shutdown(Duration::from_millis(200)).await);
-    }
-}
-
-impl Task {
-    async fn run(self, node: Coordinator, name: String) -> Result<(), ha::Error> {
-        match self {
-            Self::Lead { priority, note } => {
-                let election = node.election(&name)?.priority(priority.unwrap_or(0));
-                let election = election.preempt(priority.is_some());
-                let election = if let Some(note) = note { election.note(&note)? } else { election };
-                election.run(|_| pending::<()>()).await
-            }
-            Self::Lock { note } => {
-                let mutex = node.mutex(&name)?;
-                let mutex = if let Some(note) = note { mutex.note(&note)? } else { mutex };
-                keep(mutex.acquire().await?).await
-            }
-            Self::Permit { of } => keep(node.semaphore(&name, of)?.acquire().await?).await,
-            Self::Slot { of } => keep(node.slots(&name, of)?.acquire().await?).await,
-            Self::Member { labels } => {
-                let profile = labels.into_iter().fold(Profile::new(), |it, (key, text)| it.label(key, text));
-                keep(node.group(&name)?.join(profile).await?).await
-            }
-            Self::Own { of } => node.partitions(&name, of)?.run(|_, _| pending::<()>()).await,
-            Self::Name { list } => {
-                let set = node.named_partitions(&name)?.profile(Profile::new().can_run(list.first()));
-                set.names().add(list).await?;
-                set.run(|_, _| pending::<()>()).await
-            }
-            Self::Work { millis } => {
-                let work_set = node.work_set::<Value>(&name)?;
-                work_set
-                    .run_with(2, (), |(), attempt| work(attempt.item().clone(), attempt.number(), millis))
-                    .await
-            }
-            Self::Job { seconds, failure } => {
-                let job = node.job(&name, Schedule::every(Duration::from_secs(seconds))?)?;
-                job.run_with((), |(), _| {
-                    std::future::ready(failure.as_ref().map_or(Ok(()), |it| Err(it.as_str().into())))
-                })
-                .await
-            }
-            Self::Fail { reason } => {
-                let task = TaskInfo::new(&name, TaskState::Failing).because(&reason);
-                node.report_tasks(futures_util::stream::iter([vec![task]])).await
-            }
+        if let Some(second) = self.second {
+            drop(second.shutdown(Duration::from_millis(200)).await);
         }
-    }
-}
-
-async fn keep(_held: impl Send) -> Result<(), ha::Error> {
-    pending().await
-}
-
-async fn work(payload: Value, attempt: u32, millis: u64) -> Result<Value, Failure> {
-    tokio::time::sleep(Duration::from_millis(millis)).await;
-    match payload["fail"].as_str() {
-        Some(reason) if attempt == 1 => Err(Failure::permanent(reason)),
-        _ if payload["hang"] == true => pending().await,
-        _ => Ok(payload),
+        drop(self.coordinator.shutdown(Duration::from_millis(200)).await);
     }
 }

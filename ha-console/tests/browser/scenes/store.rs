@@ -1,26 +1,44 @@
 //! The store of a scene.
 
 use std::any::Any;
+use std::process::Command;
 use std::sync::Arc;
 
-use anyhow::{anyhow, bail};
+use anyhow::{Context, anyhow, bail, ensure};
 use ha::memory::{Faults, MemoryBackend};
 use ha::spi::Backend;
 use ha_conformance::Missing;
-use ha_conformance::servers::Folder;
 use ha_conformance::servers::etcd::Etcd;
 use ha_conformance::servers::mysql::{Flavor, Mysql};
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
 use ha_conformance::servers::zookeeper::ZooKeeper;
+use ha_conformance::servers::{Folder, Proxy};
+use serde::Deserialize;
 
 pub(crate) enum Store {
     Memory(MemoryBackend),
-    /// The server or directory exists until this is dropped.
+    /// The servers or the directory exist until this is dropped. The first one has the URL.
     Shared {
         url: String,
-        _server: Box<dyn Any + Send + Sync>,
+        servers: Vec<Box<dyn Any + Send + Sync>>,
     },
+}
+
+/// What an administrator does to a server.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Intervention {
+    /// Kills Redis.
+    Kill,
+    /// Starts Redis again.
+    Restart,
+    /// Sends a command to Redis.
+    Command(Vec<String>),
+    /// Runs a statement on PostgreSQL.
+    Sql(String),
+    /// Gives PostgreSQL an asynchronous standby.
+    AddStandby,
 }
 
 impl Store {
@@ -43,7 +61,8 @@ impl Store {
             }
             "postgres" => {
                 // Each of two hundred nodes has up to three connections.
-                let postgres = Postgres::start(15, &["max_connections=700"]).map_err(missing)?;
+                let postgres =
+                    Postgres::start(Postgres::OLDEST, &["max_connections=700"]).map_err(missing)?;
                 (postgres.url(), Box::new(postgres))
             }
             "redis" => {
@@ -58,18 +77,65 @@ impl Store {
                 "unknown store {backend:?}; there are memory, local, etcd, mysql, postgres, redis and zk"
             ),
         };
-        Ok(Self::Shared { url, _server: server })
+        Ok(Self::Shared { url, servers: vec![server] })
     }
 
     pub(crate) fn backend(&self) -> anyhow::Result<Arc<dyn Backend>> {
         match self {
             Self::Memory(memory) => Ok(Arc::new(memory.clone())),
-            Self::Shared { url, .. } => Ok(ha::config::open(&ha::StoreUrl::parse(url)?)?),
+            Self::Shared { url, .. } => open(url),
         }
+    }
+
+    /// Returns a backend that reaches etcd through a new proxy.
+    pub(crate) fn behind_proxy(&self) -> anyhow::Result<(Arc<dyn Backend>, Proxy)> {
+        let proxy = Proxy::start(self.server::<Etcd>()?.member(0).client_address());
+        Ok((open(&format!("etcd://{}", proxy.address()))?, proxy))
     }
 
     pub(crate) fn faults(&self) -> anyhow::Result<Faults> {
         let Self::Memory(memory) = self else { bail!("only the store in memory has faults") };
         Ok(memory.faults())
     }
+
+    /// Blocks until the intervention has taken effect.
+    pub(crate) fn intervene(&mut self, intervention: Intervention) -> anyhow::Result<()> {
+        match intervention {
+            Intervention::Kill => self.server::<Redis>()?.server(0).kill(),
+            Intervention::Restart => self.server::<Redis>()?.server(0).start(),
+            Intervention::Command(words) => {
+                let words: Vec<&str> = words.iter().map(String::as_str).collect();
+                self.server::<Redis>()?.server(0).tell(&words);
+            }
+            Intervention::Sql(statement) => self.sql(&statement)?,
+            Intervention::AddStandby => {
+                let standby = self.server::<Postgres>()?.standby();
+                self.sql(
+                    "set statement_timeout = '60s'; do $$ begin while not exists (select from \
+                     pg_stat_replication) loop perform pg_stat_clear_snapshot(), pg_sleep(0.05); end loop; end $$",
+                )?;
+                if let Self::Shared { servers, .. } = self {
+                    servers.push(Box::new(standby));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn sql(&self, statement: &str) -> anyhow::Result<()> {
+        let psql = Postgres::psql(Postgres::OLDEST).map_err(|missing| anyhow!("{missing}"))?;
+        let url = format!("postgres://postgres@{}/app", self.server::<Postgres>()?.address());
+        let output = Command::new(psql).args([&url, "--command", statement]).output()?;
+        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        Ok(())
+    }
+
+    fn server<T: Any>(&self) -> anyhow::Result<&T> {
+        let Self::Shared { servers, .. } = self else { bail!("the store in memory has no server") };
+        servers[0].downcast_ref().context("this step needs another store")
+    }
+}
+
+fn open(url: &str) -> anyhow::Result<Arc<dyn Backend>> {
+    Ok(ha::config::open(&ha::StoreUrl::parse(url)?)?)
 }
