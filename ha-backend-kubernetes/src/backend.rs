@@ -40,6 +40,8 @@ impl KubernetesBackend {
 
 #[async_trait]
 impl Backend for KubernetesBackend {
+    // Not forwarded: `on_token_base`, which the backend inside does not use.
+
     fn capabilities(&self) -> &Capabilities {
         self.backend.capabilities()
     }

@@ -105,10 +105,11 @@ pub struct Candidate {
 /// Reads an election, or the one inside a recipe of another `kind`.
 pub(crate) async fn read(reading: &Reading, kind: Kind, name: &Name) -> Result<Option<ElectionInfo>, Error> {
     let keys = Keys::new(kind.segment(), name);
-    let first = read_keys(reading, &keys).await?;
-    match reading.second_store() {
-        Some(second) if kind == Kind::Election => Ok(pair::combine(first, read_keys(second, &keys).await?)),
-        _ => Ok(first),
+    match (read_keys(reading, &keys).await?, reading.second_store()) {
+        (Some(first), Some(second)) if first.two_stores.is_some() => {
+            Ok(Some(pair::combine(first, Box::pin(read_keys(second, &keys)).await?)))
+        }
+        (first, _) => Ok(first),
     }
 }
 
@@ -137,7 +138,7 @@ pub(crate) async fn read_keys(reading: &Reading, keys: &Keys) -> Result<Option<E
     if let Some(marker) = leader.and_then(Marker::of) {
         info.terms =
             terms.into_iter().map(|term| term.into_info(|revision| reading.token(revision))).collect();
-        return pair::read_half(reading, keys, &record, info, marker).await.map(Some);
+        return Box::pin(pair::read_half(reading, keys, &record, info, marker)).await.map(Some);
     }
     if let Some(entry) = leader {
         let LeaderRecord { node, address, since, note, after, .. } = decode(entry)?;

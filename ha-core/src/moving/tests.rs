@@ -44,6 +44,8 @@ impl Limits {
 
 #[async_trait]
 impl Backend for Plain<MemoryBackend> {
+    // Not forwarded: `on_token_base`, which a store in memory does not use.
+
     fn capabilities(&self) -> &Capabilities {
         self.inner.capabilities()
     }

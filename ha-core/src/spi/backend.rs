@@ -53,6 +53,15 @@ pub trait Backend: Send + Sync + fmt::Debug + 'static {
 
     /// Learns the base of tokens that a new session has read. Only a store whose revisions can fall
     /// needs it: see [`TokenBases`](crate::backend::TokenBases).
+    ///
+    /// # Guarantees
+    /// The coordinator calls it for each session with a ttl, before it hands out a grant of that session.
+    ///
+    /// # Errors
+    /// None.
+    ///
+    /// # Cancel safety
+    /// Does not wait.
     fn on_token_base(&self, _read: &TokenBase) {}
 }
 

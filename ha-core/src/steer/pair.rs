@@ -29,7 +29,7 @@ impl Call<'_> {
         info: &ElectionInfo,
         may_follow: impl Fn(&str) -> bool,
     ) -> Option<NoFailover> {
-        info.no_failover(may_follow).filter(|_| !self.steering.allows_no_failover)
+        if self.steering.allows_no_failover { None } else { info.no_failover(may_follow) }
     }
 
     pub(super) fn refuse_to_let_go(&self, info: &ElectionInfo) -> Option<Answer> {
@@ -98,8 +98,10 @@ impl Call<'_> {
                 && info.possible_leader().is_some_and(|it| covers(self.name.as_str(), it))
         };
         let mut led = Vec::new();
-        let mut page =
-            Kind::Election.first_page().filter(|_| reading.shared().capabilities().lists_collections);
+        if !reading.shared().capabilities().lists_collections {
+            return Ok(led);
+        }
+        let mut page = Kind::Election.first_page();
         while let Some(names) = reading.names(&mut page).await? {
             let found = each(&names, |name| Box::pin(readable_election(reading, name))).await?;
             led.extend(

@@ -34,6 +34,8 @@ struct DoubtingSession {
 
 #[async_trait]
 impl Backend for Doubting {
+    // Not forwarded: `on_token_base`, which a store in memory does not use.
+
     fn capabilities(&self) -> &Capabilities {
         self.0.capabilities()
     }

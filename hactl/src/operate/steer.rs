@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ha::Token;
-use ha::inspect::{Candidate, ElectionInfo, Kind};
+use ha::inspect::{Candidate, ElectionInfo, Holding, Kind, Role};
 use ha::steer::{Answer, Steering};
 
 use super::{Operator, is_of, permits};
@@ -125,7 +125,7 @@ impl Command {
             Self::Drain { machine, wait, absent, confirmation } => {
                 let steering = confirmation.steering(operator);
                 let steering = if absent { steering.even_if_absent() } else { steering };
-                steering.timeout(wait).drain(&machine).await?
+                drain(operator, steering.timeout(wait), &machine).await?
             }
             Self::Undrain { machine } => steering.undrain(&machine).await?,
             Self::Permits(options) => return options.run(operator).await,
@@ -217,6 +217,26 @@ async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to:
         );
     }
     Answer::Done
+}
+
+/// A drain asks no lock back, so "done" alone does not mean that the machine can be shut down.
+async fn drain(operator: &Operator, steering: Steering, machine: &str) -> Result<Answer> {
+    let answer = steering.drain(machine).await?;
+    if answer == Answer::Done {
+        match operator.settings.read(operator.node.inspect().node(machine)).await {
+            Ok(report) => report.found.iter().flat_map(|node| &node.holdings).for_each(warn_if_kept),
+            Err(failure) => tracing::warn!("cannot tell what {machine:?} still holds: {failure}"),
+        }
+    }
+    Ok(answer)
+}
+
+fn warn_if_kept(Holding { kind, name, node, role, .. }: &Holding) {
+    match role {
+        Role::Holds(_) => tracing::warn!("{node:?} still holds the {kind} {name:?}"),
+        Role::Publishes(_) => tracing::warn!("{node:?} still has entries in the {kind} {name:?}"),
+        _ => {}
+    }
 }
 
 /// The tokens of a pair can exceed those that one of its stores gives alone.

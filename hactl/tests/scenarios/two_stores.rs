@@ -17,7 +17,7 @@ crate::scenarios! {
     a_leader_outlasts_each_store_being_down on ETCD,
     no_terms_overlap_in_rounds_of_cuts_kills_and_freezes on ETCD,
     a_crash_is_reported_to_both_stores on ETCD,
-    status_reads_both_stores_and_a_drain_needs_a_standby on FILE,
+    status_reads_both_stores_and_a_drain_says_what_stays on FILE,
     a_node_with_a_wrong_second_store_is_a_problem on FILE,
     a_service_is_converted_and_back on FILE,
     a_move_of_one_store_keeps_the_pair on FILE,
@@ -190,7 +190,7 @@ fn a_crash_is_reported_to_both_stores(site: &Site) {
     }
 }
 
-fn status_reads_both_stores_and_a_drain_needs_a_standby(site: &Site) {
+fn status_reads_both_stores_and_a_drain_says_what_stays(site: &Site) {
     let second = format!("--second-url {}", second_file(site));
     let mut leader = site.candidate("a", &second);
     site.wait_for_start(0);
@@ -198,6 +198,13 @@ fn status_reads_both_stores_and_a_drain_needs_a_standby(site: &Site) {
     site.ok(&format!("hactl status --check {second}"));
     site.fails("hactl drain a", 1, "no standby that could take over");
     site.fails("hactl status --second-url memory:", 2, "no other process sees");
+    let _holder = site.start("c", "hactl run --lock deploy -- sleep 600");
+    site.wait("the lock is held", || site.ok("hactl status locks").contains("c/deploy"));
+    let drain = site.run("hactl drain c");
+    assert!(
+        drain.status.success() && text(&drain.stderr).contains(r#"still holds the lock "deploy""#),
+        "{drain:?}"
+    );
 
     leader.signal(Signal::KILL);
     site.wait("the leader has left both stores", || {

@@ -127,6 +127,8 @@ struct KeepsTurns<T: ?Sized>(Arc<T>);
 
 #[async_trait]
 impl Backend for KeepsTurns<dyn Backend> {
+    // Not forwarded: `on_token_base`, which the writer of a dump does not need.
+
     fn capabilities(&self) -> &Capabilities {
         self.0.capabilities()
     }

@@ -374,8 +374,10 @@ impl State {
 
     fn review_standbys(&mut self, now: Instant) {
         let [first, second] = &self.stores;
-        let sights = first.sight().zip(second.sight()).map(<[&Sight; 2]>::from);
-        self.standbys.review(sights.filter(|_| matches!(self.phase, Phase::Leading(_))), now);
+        match (&self.phase, first.sight(), second.sight()) {
+            (Phase::Leading(_), Some(first), Some(second)) => self.standbys.review([first, second], now),
+            _ => self.standbys = Standbys::default(),
+        }
     }
 
     fn check_markers(&mut self, out: &mut Outputs) {

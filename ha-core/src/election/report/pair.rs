@@ -98,7 +98,8 @@ pub(super) async fn read_half(
     let mut crash = None;
     if let Some(entry) = find(&keys.tenure)
         && let Ok(tenure) = decode::<TenureRecord>(entry)
-        && let Some(term) = tenure.paired.as_ref().filter(|_| tenure.ending.is_none())
+        && let Some(term) = &tenure.paired
+        && tenure.ending.is_none()
     {
         let half = find(&half_keys.leader).filter(|half| tenure.led_by(half).is_some());
         pair.can_fail_over = half.is_some() && term.has_both;
@@ -129,12 +130,13 @@ pub(super) async fn read_half(
 }
 
 /// Joins the reports of two stores. It returns the `first` unless they are a pair.
-pub(super) fn combine(first: Option<ElectionInfo>, second: Option<ElectionInfo>) -> Option<ElectionInfo> {
-    let (Some(first), Some(second)) = (first.clone(), second) else { return first };
-    let (Some(own), Some(other)) = (first.two_stores.clone(), &second.two_stores) else { return Some(first) };
-    if own.partner.as_ref() != Some(&other.id) || planted(Bug::SecondStoreUnread) {
-        return Some(first);
-    }
+pub(super) fn combine(first: ElectionInfo, second: Option<ElectionInfo>) -> ElectionInfo {
+    let Some(own) = first.two_stores.clone() else { return first };
+    let is_partner =
+        |pair: &TwoStores| own.partner.as_ref() == Some(&pair.id) && !planted(Bug::SecondStoreUnread);
+    let Some(second) = second.filter(|it| it.two_stores.as_ref().is_some_and(is_partner)) else {
+        return first;
+    };
     // A store knows more if it has a later term, the end of the same one, or its leader.
     let knowledge = |info: &ElectionInfo| {
         let token = info.terms.first().and_then(|term| term.token);
@@ -148,5 +150,5 @@ pub(super) fn combine(first: Option<ElectionInfo>, second: Option<ElectionInfo>)
             both.note_vanished();
         }
     }
-    Some(both)
+    both
 }

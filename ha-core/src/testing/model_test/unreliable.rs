@@ -41,6 +41,8 @@ struct UnreliableSession {
 
 #[async_trait]
 impl Backend for Unreliable {
+    // Not forwarded: `on_token_base`, which a store in memory does not use.
+
     fn capabilities(&self) -> &Capabilities {
         self.memory.capabilities()
     }

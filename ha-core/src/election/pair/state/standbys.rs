@@ -24,12 +24,8 @@ impl Standbys {
         self.due
     }
 
-    /// Compares the candidates of the stores. `sights` is `None` unless this process leads and sees both.
-    pub(super) fn review(&mut self, sights: Option<[&Sight; 2]>, now: Instant) {
-        let Some(sights) = sights else {
-            *self = Self::default();
-            return;
-        };
+    /// Compares the candidates of the two stores.
+    pub(super) fn review(&mut self, sights: [&Sight; 2], now: Instant) {
         let [first, second] = sights.map(|it| BTreeSet::from_iter(it.rivals.iter().map(|rival| &rival.node)));
         let nodes = Vec::from_iter(first.symmetric_difference(&second).take(NAMED_MAX).copied().cloned());
         self.lacking.nodes.retain(|node| nodes.contains(node));
