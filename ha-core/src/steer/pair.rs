@@ -132,7 +132,7 @@ pub(super) fn refuse_without_failover(election: &Name, why: NoFailover) -> Answe
             format!("one of the two stores of {election:?} is away, so no node could lead until it is back")
         }
         NoFailover::NoStandbyHasBoth => {
-            format!("no standby that could take over {election:?} has both of its stores")
+            format!("no standby that could take over {election:?} campaigns in both of its stores")
         }
     };
     Refused(format!("{why}; to accept that, use --without-failover, or that option of `steer` in code"))

@@ -40,6 +40,9 @@ impl Options {
         } else if self.reset {
             steering.reset_permits(semaphore).await?
         } else if self.resume {
+            if self.read(operator).await.is_ok_and(|lock| lock.is_none_or(|lock| !lock.paused)) {
+                tracing::warn!("{semaphore:?} is not paused");
+            }
             steering.resume_semaphore(semaphore).await?
         } else {
             return self.show(operator).await;

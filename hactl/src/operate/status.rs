@@ -8,10 +8,11 @@ use std::time::Duration;
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, TypedValueParser};
 use futures_util::{StreamExt, TryStreamExt, stream};
+use ha::Coordinator;
 use ha::inspect::{
     AsOf, Backlog, ElectionInfo, GroupInfo, Holder, Inspector, JobInfo, Kind, LimitedKey, LockInfo, LockKind,
     NodeInfo, PartitionsInfo, Problem, RateLimitInfo, RegistryInfo, Report, Role, Share, SlotsInfo,
-    Timestamp, WorkSetInfo,
+    Timestamp, TwoStores, WorkSetInfo,
 };
 use ha::job::LastRun;
 use ha::steer::{Action, Command};
@@ -24,7 +25,7 @@ use crate::capture::without_colours;
 use crate::failure::{Cause, Failure, Result};
 use crate::output::{self, NONE, Table, or_none};
 use crate::second_store::SecondStore;
-use crate::settings;
+use crate::settings::{self, Settings};
 
 /// How many objects are inspected concurrently.
 const AT_ONCE: usize = 16;
@@ -206,23 +207,44 @@ async fn check(operator: &Operator, options: &Options, threshold: Threshold) -> 
     problems::check(operator, &found, is_deserted, threshold)
 }
 
-/// One store of a pair may be away, and the other one then still has to answer.
-async fn connect_to_second_store(operator: &Operator, options: &Options) -> Result<()> {
-    let Some(url) = &options.second_url else { return Ok(()) };
-    let settings =
+/// The first store answers also if the second one cannot. The command then fails after its output.
+pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
+    let Some(url) = &options.second_url else { return show(operator, options).await };
+    let second =
         SecondStore::parse(url, options.second_password_file.clone())?.settings(&operator.settings)?;
-    match settings.connect(&settings::Role::Observer).await.map_err(Failure::from) {
-        Ok(node) => drop(operator.second_store.set(node)),
-        Err(failure) if failure.cause == Cause::Unreachable => {
-            tracing::warn!("showing only the first store, since the second one is away: {failure}");
+    let added = add_second_store(operator, &second)
+        .await
+        .map_err(|failure| failure.at("only the first store is shown"));
+    match (show(operator, options).await, added) {
+        (Err(failure), Err(unread)) => {
+            tracing::warn!("{unread}");
+            Err(failure)
         }
-        Err(failure) => return Err(failure.at("the second store")),
+        (shown, added) => shown.and(added),
     }
-    Ok(())
 }
 
-pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
-    connect_to_second_store(operator, options).await?;
+/// Fails if the first store has pairs, and this one belongs to none of them.
+async fn add_second_store(operator: &Operator, settings: &Settings) -> Result<()> {
+    let second = settings.connect(&settings::Role::Observer).await?;
+    let pair_in = async |node: &Coordinator, name: &str| -> Result<Option<TwoStores>> {
+        Ok(settings.read(node.inspect().election(name)).await?.found.and_then(|it| it.two_stores))
+    };
+    let mut stranger = None;
+    for name in names(operator, Kind::Election).await? {
+        let Some(pair) = pair_in(&operator.node, &name).await? else { continue };
+        if pair_in(&second, &name).await?.is_some_and(|other| Some(other.id) == pair.partner) {
+            operator.second_store.get_or_init(|| second);
+            return Ok(());
+        }
+        stranger = Some(name);
+    }
+    let Some(name) = stranger else { return Ok(()) };
+    let why = "check its url and namespace, and whether it has lost its data";
+    Err(Failure::new(Cause::No, format_args!("--second-url is not the other store of {name:?}; {why}")))
+}
+
+async fn show(operator: &Operator, options: &Options) -> Result<()> {
     if operator.node.capabilities().expiry_needs_session {
         tracing::warn!("on this store, a dead node stays listed until another node has run for one ttl");
     }
@@ -234,7 +256,10 @@ pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
     if options.kind.is_none() {
         leave_out_shown_nodes(&mut sections);
     }
-    let commands = operator.settings.read(operator.node.inspect().commands()).await?;
+    let mut commands = operator.settings.read(operator.node.inspect().commands()).await?;
+    if let Some(second) = operator.second_store.get() {
+        commands.found.extend(operator.settings.read(second.inspect().commands()).await?.found);
+    }
     let mut found: Vec<Problem> = sections.iter().flat_map(|section| section.problems.clone()).collect();
     found.extend(operator.settings.read(operator.node.inspect().store_condition()).await?.problems);
     found.sort_by_key(|problem| std::cmp::Reverse(problem.severity));

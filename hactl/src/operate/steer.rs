@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use ha::Token;
 use ha::inspect::{Candidate, ElectionInfo, Holding, Kind, Role};
-use ha::steer::{Answer, Steering};
+use ha::steer::{Action, Answer, Steering};
 
 use super::{Operator, is_of, permits};
 use crate::failure::{Cause, Failure, Result};
@@ -127,7 +127,7 @@ impl Command {
                 let steering = if absent { steering.even_if_absent() } else { steering };
                 drain(operator, steering.timeout(wait), &machine).await?
             }
-            Self::Undrain { machine } => steering.undrain(&machine).await?,
+            Self::Undrain { machine } => undrain(operator, steering, &machine).await?,
             Self::Permits(options) => return options.run(operator).await,
             Self::Unpair { election } => unpair(operator, &election).await?,
             Self::End { machine, .. } => end(operator, &machine).await?,
@@ -227,6 +227,15 @@ async fn drain(operator: &Operator, steering: Steering, machine: &str) -> Result
             Ok(report) => report.found.iter().flat_map(|node| &node.holdings).for_each(warn_if_kept),
             Err(failure) => tracing::warn!("cannot tell what {machine:?} still holds: {failure}"),
         }
+    }
+    Ok(answer)
+}
+
+async fn undrain(operator: &Operator, steering: Steering, machine: &str) -> Result<Answer> {
+    let before = operator.settings.read(operator.node.inspect().commands()).await?.found;
+    let answer = steering.undrain(machine).await?;
+    if answer == Answer::Done && !before.iter().any(|it| it.action == Action::Drain && it.name == machine) {
+        tracing::warn!("{machine:?} was not drained in this store");
     }
     Ok(answer)
 }

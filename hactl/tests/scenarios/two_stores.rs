@@ -198,6 +198,12 @@ fn status_reads_both_stores_and_a_drain_says_what_stays(site: &Site) {
     site.ok(&format!("hactl status --check {second}"));
     site.fails("hactl drain a", 1, "no standby that could take over");
     site.fails("hactl status --second-url memory:", 2, "no other process sees");
+    let wrong = format!("--second-url local://{}", site.path("wrong.db").display());
+    site.ok(&format!("hactl run --lead other {wrong} -- true"));
+    site.ok(&format!("hactl status --check {wrong}"));
+    site.ok("hactl unpair other");
+    site.fails(&format!("hactl status --check {wrong}"), 1, r#"is not the other store of "e""#);
+    assert!(text(&site.run("hactl undrain a").stderr).contains("was not drained in this store"));
     let _holder = site.start("c", "hactl run --lock deploy -- sleep 600");
     site.wait("the lock is held", || site.ok("hactl status locks").contains("c/deploy"));
     let drain = site.run("hactl drain c");

@@ -67,7 +67,7 @@ impl State {
             ),
             Verdict::Unmarked(side) => format!(
                 "the {} store is not the one that the other is paired with; check its url and namespace; \
-                 if it has lost its data and no running node restores it, use `hactl unpair`",
+                 if it has lost its data and no running node restores it, use `hactl unpair` on the other",
                 name_of(*side)
             ),
             Verdict::Paired | Verdict::Write(_) | Verdict::Foreign(_) => return None,
