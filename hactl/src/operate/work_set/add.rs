@@ -119,14 +119,16 @@ impl Add {
         let (new, known) = (Cell::new(0), Cell::new(0));
         // A page takes several commits, and an error does not say how many of them were applied.
         let in_doubt = Cell::new(0);
+        let note_doubt = |failure: &Failure, count| {
+            in_doubt.set(if failure.cause == Cause::Unknown { count } else { 0 });
+        };
         let steps = async {
             while let Some(page) = next_page(&mut lines).await {
                 let page: Vec<_> =
                     page.into_iter().map(|line| Ok(self.item(line?))).collect::<Result<_>>()?;
                 let count = page.len();
-                let added = operator.settings.write(work.add_all(page)).await.inspect_err(|failure| {
-                    in_doubt.set(if failure.cause == Cause::Unknown { count } else { 0 });
-                })?;
+                let added = operator.settings.write(work.add_all(page)).await;
+                let added = added.inspect_err(|failure| note_doubt(failure, count))?;
                 let fresh = added.iter().filter(|added| added.is_new()).count();
                 new.set(new.get() + fresh);
                 known.set(known.get() + added.len() - fresh);
