@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::runtime::jittered;
 use crate::time::Instant;
 
 /// The parameters for one kind of failure.
@@ -106,6 +107,11 @@ impl<S: PartialEq + Clone> Streak<S> {
         if !self.has_enough_subjects() && !self.subjects.contains(subject) {
             self.subjects.push(subject.clone());
         }
+    }
+
+    /// Begins the next pause. Returns its length with jitter, which is never less than the first pause.
+    pub(crate) fn jittered_pause(&mut self, now: Instant, random: u64) -> Duration {
+        jittered(self.pause(now), random).max(self.rule.first_pause)
     }
 
     /// Ends the streak. Returns whether it has caused a pause.
@@ -214,5 +220,12 @@ mod tests {
         }
         assert!(streak.on_success());
         assert!(!streak.is_complete() && streak.paused_until().is_none());
+    }
+
+    #[test]
+    fn jitter_never_makes_a_pause_shorter_than_the_first() {
+        let mut streak = Streak::<()>::new(Rule::restarting_after(Duration::from_secs(4)));
+        let shortest = [(); 2].map(|()| streak.jittered_pause(Instant::from_nanos(0), 0).as_secs());
+        assert_eq!(shortest, [4, 6]);
     }
 }

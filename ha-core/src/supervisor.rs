@@ -8,7 +8,7 @@ use std::time::Duration;
 pub use crate::session::failures::FailureLog;
 pub use crate::streak::{Rule, Streak};
 
-use crate::runtime::{Instant, Runtime, jittered};
+use crate::runtime::{Instant, Runtime};
 use crate::streak::Memo;
 use crate::sync::lock;
 
@@ -102,7 +102,7 @@ impl Supervisor {
 
     /// The pause before the work begins again.
     pub fn next_pause(&self) -> Duration {
-        jittered(lock(&self.state).streak.pause(self.now()), self.runtime.random())
+        lock(&self.state).streak.jittered_pause(self.now(), self.runtime.random())
     }
 
     /// Until when other nodes go first; `None` if they do not.

@@ -20,7 +20,7 @@ use crate::engine::Engine;
 use crate::error::{Error, ErrorKind};
 use crate::group::Membership;
 use crate::names::Name;
-use crate::runtime::{BoxFuture, jittered};
+use crate::runtime::BoxFuture;
 use crate::session::{Grant, LossReason, closed};
 use crate::streak::{Rule, Streak};
 use crate::sync::lock;
@@ -289,7 +289,7 @@ impl OwnedPartition {
         let mut pauses = lock(&self.engine.callers.pauses);
         let streak = pauses.entry(self.partition.name.clone()).or_insert_with(|| Streak::new(rule));
         streak.on_run(self.held_for());
-        jittered(streak.pause(runtime.now()), runtime.random())
+        streak.jittered_pause(runtime.now(), runtime.random())
     }
 
     fn report(&self, reason: &str, is_fatal: bool) {
