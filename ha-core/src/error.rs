@@ -191,6 +191,11 @@ impl Error {
         &self.0.reason
     }
 
+    /// Whether TLS has rejected the certificate of a server.
+    pub(crate) fn is_of_rejected_certificate(&self) -> bool {
+        self.reason().contains("invalid peer certificate")
+    }
+
     /// For [`ErrorKind::Recovering`], the local instant from which a retry can succeed.
     #[must_use]
     pub fn until(&self) -> Option<Instant> {

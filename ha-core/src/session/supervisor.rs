@@ -657,6 +657,8 @@ impl Supervisor {
         let base_before = shared.token_base();
         match self.unless_closing(deadline, first_reads(&shared, proof)).await {
             Ok(Some((proof, format, found))) => {
+                // A later outage has causes of its own.
+                drop(self.request.take_failure());
                 self.report_token_base(format, base_before);
                 Ok(Some((self.begin(proof, format), found)))
             }
@@ -803,7 +805,7 @@ fn lost_early() -> Error {
 /// The error of `connect` after its last attempt. A backend passes over a server whose certificate
 /// it rejects, because another one may do. Once none has, that is no outage.
 fn as_final(error: Error) -> Error {
-    if !error.is_transient() || !error.reason().contains("invalid peer certificate") {
+    if !error.is_transient() || !error.is_of_rejected_certificate() {
         return error;
     }
     Error::new(ErrorKind::Denied, error.operation().to_owned()).on(error.subject()).because(error.reason())

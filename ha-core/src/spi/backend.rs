@@ -118,10 +118,33 @@ impl SessionRequest {
     /// If the caller gives up before an attempt succeeds, it reports this error instead of a bare
     /// "no answer".
     pub fn attempt_failed(&self, error: Error) {
-        *lock(&self.failure) = Some(error);
+        let mut failure = lock(&self.failure);
+        // That explains more than another server which is down.
+        if error.is_of_rejected_certificate()
+            || !failure.as_ref().is_some_and(Error::is_of_rejected_certificate)
+        {
+            *failure = Some(error);
+        }
     }
 
     pub(crate) fn take_failure(&self) -> Option<Error> {
         lock(&self.failure).take()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::error::ErrorKind;
+    use crate::runtime::TokioRuntime;
+
+    #[tokio::test]
+    async fn a_server_that_is_down_does_not_hide_a_rejected_certificate() {
+        let name = || Name::internal("n");
+        let request = SessionRequest::observer(name(), name(), Arc::new(TokioRuntime::current().unwrap()));
+        for reason in ["no route", "invalid peer certificate", "connection refused"] {
+            request.attempt_failed(Error::new(ErrorKind::Unavailable, "connect").because(reason));
+        }
+        assert_eq!(request.take_failure().unwrap().reason(), "invalid peer certificate");
     }
 }
