@@ -148,8 +148,10 @@ async fn work_that_outlives_its_session_bars_only_its_own_name(cx: Context) {
     let names = named(&operator).names();
     names.remove(["hangs"]).await.in_time();
     let members = Collection::parse(&["partition", NAME, "members"]).unwrap();
-    let member = cx.observer().await.all(&members).await.remove(0);
-    cx.inject(Fault::Expire(member.owner().unwrap().clone())).await;
+    // On a busy machine, the short ttl has ended the session already.
+    if let Some(member) = cx.observer().await.all(&members).await.pop() {
+        cx.inject(Fault::Expire(member.owner().unwrap().clone())).await;
+    }
     cx.within("the grant is lost", 30, hangs.lost()).await;
     let layout = async || named(&operator).layout().await.in_time();
     cx.until("the number is free", 30, async || layout().await.name_of(0).is_none()).await;
