@@ -58,6 +58,8 @@ def test_an_outage_keeps_a_result_and_counts_against_no_item(hatk_cluster):
     assert not slow.is_valid
     hatk_cluster.heal("a")
     assert mails.wait_for("quick", timeout=PATIENCE).result == "sent"
+    # Another commit releases this item.
+    until(lambda: mails.get("slow").history)
     item = mails.get("slow")
     assert (item.abandonments, [attempt.end for attempt in item.history]) == (0, ["outage"])
 
