@@ -296,7 +296,10 @@ impl State {
 
     fn deliver_change(&mut self, out: &mut Vec<Output<Seen>>) {
         let leader = self.leader.view.get(&self.keys.leader);
-        let is_stale = leader.map_or(self.leader.view.revision(), Entry::created) < self.newest;
+        // A view that has passed the newest term shows an older one only after a rollback, which an
+        // observer can miss.
+        let shown = self.leader.view.revision().max(leader.map(Entry::created).unwrap_or_default());
+        let is_stale = shown < self.newest;
         let seen = if !self.leader.is_live() || is_stale {
             Seen::Unknown
         } else if let Some(record) = &self.record {

@@ -12,7 +12,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -29,7 +29,7 @@ use crate::engine::{Context, Driver, Engine, Input, Latest, Machine, Output, SAM
 use crate::names::Name;
 use crate::runtime::Feed;
 use crate::session::Lifetime;
-use crate::spi::{Entry, WatchEvent, WatchTarget};
+use crate::spi::{Entry, Revision, WatchEvent, WatchTarget};
 use crate::time::Instant;
 use crate::token::Token;
 
@@ -139,6 +139,8 @@ pub(super) struct ViewState {
     awaited: BTreeMap<String, Token>,
     /// The newest incarnation of each node since the last rollback, also of nodes that have left.
     newest: BTreeMap<String, Sighting>,
+    /// When each member entry of the last view was created.
+    entries: BTreeSet<Revision>,
     /// How many views the machine has built.
     views: u64,
 }
@@ -224,6 +226,7 @@ impl ViewState {
             grace,
             awaited: BTreeMap::new(),
             newest: BTreeMap::new(),
+            entries: BTreeSet::new(),
             views: 0,
         }
     }
@@ -240,6 +243,11 @@ impl ViewState {
         if !(has_members && has_status) {
             return self.set_current(false, out);
         }
+        if self.has_missed_rollback() {
+            self.newest.clear();
+            self.has_gap = true;
+        }
+        self.entries = self.members.view.entries().map(Entry::created).collect();
         let mut members = self.shown_members();
         let kept = self.awaited_besides(&members);
         let is_current = kept.is_empty();
@@ -281,6 +289,14 @@ impl ViewState {
 
     fn newest_of(&self, node: &str) -> Option<Token> {
         self.newest.get(node).map(|sighting| sighting.incarnation)
+    }
+
+    /// Whether an incarnation has appeared after a newer one of its node. Only a rollback explains
+    /// that. An observer writes nothing, so its backend may see no other trace of one.
+    fn has_missed_rollback(&self) -> bool {
+        let appeared = self.members.view.entries().filter(|entry| !self.entries.contains(&entry.created()));
+        let mut members = appeared.filter_map(|entry| Member::of(entry, None));
+        members.any(|member| Some(member.incarnation) < self.newest_of(&member.node))
     }
 
     /// The members that the watches show. This leaves out an incarnation that is older than another

@@ -40,9 +40,10 @@ pub(super) struct ViewState {
     /// The nodes whose pages have changed since the last delivery.
     touched: BTreeSet<Arc<str>>,
     shown: BTreeMap<Arc<str>, Publication>,
-    /// For each node that has pages, the last publication that has ended. No older one returns.
-    ended: BTreeMap<Arc<str>, Revision>,
-    /// The nodes whose shown publication is from before a rollback. Its revision orders nothing any more.
+    /// The publications of each node that have ended, but still have their first page. They are known by
+    /// identity and not by age, because an observer can miss a rollback.
+    ended: BTreeMap<Arc<str>, BTreeSet<Revision>>,
+    /// The nodes whose shown publication is from before a rollback, which may have taken pages from it.
     outdated: BTreeSet<Arc<str>>,
     /// The publications from before an outage, during the grace period.
     awaited: BTreeMap<Arc<str>, Revision>,
@@ -191,18 +192,24 @@ impl ViewState {
 
     /// The publication of `node` that the store has whole, and that has not ended.
     fn choose(&mut self, node: &Arc<str>) -> Option<Publication> {
-        if !self.pages.has(node) {
-            self.ended.remove(node);
-            return None;
-        }
+        let begun = self.pages.begun(node);
+        let mut ended = self.ended.remove(node).unwrap_or_default();
+        ended.retain(|created| begun.contains(created));
         let newest = self.pages.newest(node);
-        if let Some(shown) = self.shown.get(node)
-            && !self.outdated.contains(node)
-            && newest.as_ref().is_none_or(|it| it.created < shown.created || it.has_lost_a_page_of(shown))
+        if let Some(newest) = &newest
             && !planted(Bug::EntriesVanishByPage)
         {
-            self.ended.insert(Arc::clone(node), shown.created);
+            ended.extend(begun.range(..newest.created));
+            if !self.outdated.contains(node)
+                && self.shown.get(node).is_some_and(|it| newest.has_lost_a_page_of(it))
+            {
+                ended.insert(newest.created);
+            }
         }
-        newest.filter(|newest| self.ended.get(node).is_none_or(|ended| newest.created > *ended))
+        let chosen = newest.filter(|newest| !ended.contains(&newest.created));
+        if !ended.is_empty() {
+            self.ended.insert(Arc::clone(node), ended);
+        }
+        chosen
     }
 }

@@ -1,6 +1,6 @@
 //! Assembles the publications of the nodes from stored pages. Listings and watches both use it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::record::{self, Page};
@@ -57,8 +57,11 @@ impl Pages {
         self.0.keys()
     }
 
-    pub(super) fn has(&self, node: &str) -> bool {
-        self.0.contains_key(node)
+    /// When each publication of `node` was created that has its first page.
+    pub(super) fn begun(&self, node: &str) -> BTreeSet<Revision> {
+        let pages = self.0.get(node).into_iter().flatten();
+        let first = pages.filter(|(name, _)| record::split(name).is_some_and(|(_, index)| index == 0));
+        first.map(|(_, page)| page.created).collect()
     }
 
     /// The youngest publication of `node` that has all its initial pages.

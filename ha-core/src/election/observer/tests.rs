@@ -57,6 +57,14 @@ fn a_leader_that_survives_a_discontinuity_is_seen_though_a_newer_one_was_forgott
 }
 
 #[test]
+fn a_leader_is_seen_after_a_rollback_that_the_observer_has_missed() {
+    let mut scene = Scene::new();
+    scene.snapshot(Some(90), 90);
+    scene.feed(Input::SessionDown);
+    assert_eq!(scene.snapshot(Some(5), 100), [Some(Some(5))]);
+}
+
+#[test]
 fn a_stale_view_takes_nobody_back_to_an_older_term() {
     let mut scene = Scene::new();
     scene.snapshot(Some(5), 5);

@@ -113,3 +113,11 @@ fn a_publication_that_ended_before_a_rollback_hides_no_later_one() {
     watcher.feed(Input::Rollback { hold_until: None });
     assert_eq!(watcher.snapshot(5, &[page("s-2.0", 5, 1, "c")]), "+c");
 }
+
+#[test]
+fn a_publication_shows_after_a_rollback_that_the_observer_has_missed() {
+    let mut watcher = Watcher::new();
+    watcher.snapshot(90, &[page("s-1.0", 90, 1, "a")]);
+    watcher.feed(Input::SessionDown);
+    assert_eq!(watcher.snapshot(100, &[page("s-2.0", 5, 1, "b")]), "-a+b");
+}

@@ -356,6 +356,22 @@ fn after_a_discontinuity_an_older_view_is_the_right_one() {
 }
 
 #[test]
+fn a_member_shows_after_a_rollback_that_the_observer_has_missed() {
+    let mut client = known();
+    client.revision = 90;
+    client.member("2", "b", 1);
+    client.send_changes(MEMBERS);
+    client.feed(Input::SessionDown);
+    client.leave("2");
+    client.revision = 10;
+    client.member("3", "b", 1);
+    client.revision = 100;
+    client.open();
+    client.snapshots();
+    assert_eq!(client.last(), "resynced [\"a\", \"b\"]");
+}
+
+#[test]
 fn an_entry_that_no_member_wrote_is_nobody() {
     let mut client = known();
     let before = client.deliveries.len();
