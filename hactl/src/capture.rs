@@ -46,7 +46,8 @@ pub(crate) async fn tail(
     has_ended: &watch::Sender<bool>,
     visit: impl AsyncFn(&[u8]),
 ) -> Vec<u8> {
-    let (mut kept, mut buffer) = (Vec::new(), vec![0; 4 * 1024]);
+    let mut kept = Vec::new();
+    let mut buffer = vec![0; 4 * 1024];
     let read = async {
         while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
             visit(&buffer[..length]).await;

@@ -42,7 +42,8 @@ impl CommandLine {
     /// Like `check`, for a command that starts in `folder` and may have its own `path`.
     pub(crate) fn check_in(&self, folder: &Path, path: Option<OsString>) -> Result<()> {
         self.warn_of_shell_syntax();
-        let (program, program_paths) = (Path::new(&self.program), self.program_paths(folder, path));
+        let program = Path::new(&self.program);
+        let program_paths = self.program_paths(folder, path);
         if program_paths.iter().any(|file| is_program(file)) {
             return Ok(());
         }
@@ -149,7 +150,9 @@ struct WrittenWord {
 
 /// Splits `text` where `shlex` does, and keeps what `shlex` drops: how each word was quoted.
 fn written_words(text: &str) -> Vec<WrittenWord> {
-    let (mut words, mut word, mut quote) = (Vec::new(), WrittenWord::default(), None);
+    let mut words = Vec::new();
+    let mut word = WrittenWord::default();
+    let mut quote = None;
     let mut characters = text.chars().peekable();
     while let Some(character) = characters.next() {
         let next = characters.peek().copied().unwrap_or(' ');

@@ -107,8 +107,10 @@ impl Options {
         if address.ip().is_unspecified() {
             address.set_ip(Ipv4Addr::LOCALHOST.into());
         }
-        let new = login.filter(|_| self.token_file.is_none());
-        let fragment = new.map(|login| format!("#login={}", login.token())).unwrap_or_default();
+        let fragment = match login {
+            Some(login) if self.token_file.is_none() => format!("#login={}", login.token()),
+            _ => String::new(),
+        };
         let url = format!("http://{address}/{fragment}");
         systemd::status(format_args!("serving on {address}"));
         output::show(settings.flags.json, json!({ "url": url }), &url)

@@ -185,7 +185,8 @@ impl Control {
     ///
     /// With `ends_on_hang_up`, a SIGHUP that no command receives is a stop, except under `nohup`.
     pub(crate) fn of_process(ends_on_hang_up: bool) -> Result<Self> {
-        let (control, ends_on_hang_up) = (Self::new(), ends_on_hang_up && !signals::ignores_hang_up());
+        let control = Self::new();
+        let ends_on_hang_up = ends_on_hang_up && !signals::ignores_hang_up();
         for caught in CAUGHT {
             let mut arrivals =
                 signal(SignalKind::from_raw(caught.as_raw())).map_err(Failure::own("catch signals"))?;

@@ -165,7 +165,8 @@ impl Queue {
             // A full disk or a closed pipe is no reason to give up a grant.
             (self.write)(&line).ok();
             state = self.lock();
-            (state.is_writing, state.is_stalled) = (false, false);
+            state.is_writing = false;
+            state.is_stalled = false;
             self.line_is_written.notify_waiters();
         }
     }

@@ -67,7 +67,8 @@ pub(crate) async fn run(mut settings: Settings, options: Options) -> Result<Exit
     // The share of the ttl that a renewal guarantees is known only after connecting.
     let tasks = read(&file, settings.ttl(), 1_000)?;
     if options.check {
-        let (count, json) = (tasks.len(), settings.flags.json);
+        let count = tasks.len();
+        let json = settings.flags.json;
         let head = format!("{} is fine; tasks: {count}", file.display());
         let text = tasks.iter().filter_map(Task::next_run).fold(head, |text, job| format!("{text}\n{job}"));
         return output::show(json, serde_json::json!({ "tasks": count }), text).map(|()| Exit::SUCCESS);
@@ -155,7 +156,8 @@ async fn serve(daemon: &Daemon, process: &Control, file: &Path, mut wanted: Vec<
 
 async fn read_again(daemon: &Daemon, process: &Control, file: &Path) -> Result<Vec<Task>> {
     let ttl = daemon.node.granted_ttl().unwrap_or_default();
-    let (path, per_mille) = (file.to_owned(), daemon.node.capabilities().validity_per_mille);
+    let path = file.to_owned();
+    let per_mille = daemon.node.capabilities().validity_per_mille;
     // No signal is handled during the read.
     let disk = Disk::new(&daemon.node, process).urgent(true);
     let tasks = disk.work(move || read(&path, ttl, per_mille)).await?;
@@ -232,8 +234,8 @@ impl Task {
             streak.on_run(clock::now().saturating_since(began));
             // A `[[run]]` task reports the failures of its command itself.
             let has_failed = !ended.as_ref().is_ok_and(|_| matches!(self.work, Work::Run(_)));
-            let (pause, how) =
-                (streak.pause(clock::now()), ended.map_or_else(|it| it.to_string(), |it| it.to_string()));
+            let pause = streak.pause(clock::now());
+            let how = ended.map_or_else(|it| it.to_string(), |it| it.to_string());
             tracing::warn!("{} starts again in {pause:?}: {how}", self.location);
             let failure = has_failed.then(|| format!("it has ended: {how}"));
             entry.update(|task| task.troubles.end = failure);
@@ -347,10 +349,10 @@ fn renders(path: &Path, tables: Vec<Table>) -> Result<Vec<(String, Table)>> {
         let location = format!("[[render]] {}", at + 1);
         let refuse =
             |reason: &str| Err(Failure::usage(format_args!("{}, {location}: {reason}", path.display())));
-        let (Some(Value::String(source)), Some(Value::String(destination))) =
-            (table.remove("source"), table.remove("destination"))
-        else {
-            return refuse("it needs `source` and `destination`, each a path in quotes");
+        let needs_paths = "it needs `source` and `destination`, each a path in quotes";
+        let Some(Value::String(source)) = table.remove("source") else { return refuse(needs_paths) };
+        let Some(Value::String(destination)) = table.remove("destination") else {
+            return refuse(needs_paths);
         };
         if ["once", "dry_run", "dry-run", "files"].iter().any(|field| table.contains_key(*field)) {
             return refuse("`once`, `dry_run` and `files` are not fields; see `hactl render --help`");
@@ -389,7 +391,8 @@ fn parse<T: clap::Args + clap::FromArgMatches>(table: &Table) -> Result<T> {
 }
 
 fn arguments(table: &Table) -> Result<Vec<String>> {
-    let (mut flags, mut command) = (Vec::new(), Vec::new());
+    let mut flags = Vec::new();
+    let mut command = Vec::new();
     for (field, value) in table {
         let flag = format!("--{}", field.replace('_', "-"));
         match (field.as_str(), value) {

@@ -170,7 +170,8 @@ impl File {
             describe(&error) + &text.lines().nth(line_of(&error)).and_then(look_alike).unwrap_or_default()
         })?;
         for (key, value) in document.get_mut().iter_mut() {
-            let (name, line) = (key.get_ref().as_ref(), line_at(key.span().start) + 1);
+            let name = key.get_ref().as_ref();
+            let line = line_at(key.span().start) + 1;
             match (name, value.get_ref()) {
                 ("run" | "render" | "install", DeValue::Table(_)) => {
                     return Err(format!("line {line}: write [[{name}]], with two brackets, above each task"));

@@ -49,7 +49,9 @@ impl Setup {
     /// Validates the setup, and the `commands` that will run in it.
     pub(crate) fn check<'a>(&self, commands: impl IntoIterator<Item = &'a CommandLine>) -> Result<()> {
         self.env.iter().try_for_each(|pair| check_variable(pair))?;
-        if let Some(Account { id, listed: None, .. }) = self.user.as_ref().filter(|_| self.group.is_none()) {
+        if let Some(Account { id, listed: None, .. }) = self.user.as_ref()
+            && self.group.is_none()
+        {
             return Err(Failure::usage(format_args!(
                 "user {id} has no group, because this host does not list it; add --group"
             )));
@@ -154,7 +156,8 @@ impl Setup {
 
     /// `None` if the commands can keep the identity of this process.
     fn identity(&self) -> Option<Identity> {
-        let (own_user, own_group) = (Uid::effective().as_raw(), Gid::effective().as_raw());
+        let own_user = Uid::effective().as_raw();
+        let own_group = Gid::effective().as_raw();
         let listed_group = || Some(self.user.as_ref()?.listed.as_ref()?.gid.as_raw());
         let user = self.user.as_ref().map_or(own_user, |account| account.id);
         let group = self.group.or_else(listed_group).unwrap_or(own_group);

@@ -162,15 +162,17 @@ fn may_lead_elsewhere(name: &str, election: Option<&ElectionInfo>) -> bool {
 }
 
 async fn collection(node: &Coordinator, name: &str) -> Result<Map<String, Value>, Error> {
-    let (entries, mut page, mut all) = (node.store().collection(name)?, Page::by_name(1_000), Map::new());
+    let entries = node.store().collection(name)?;
+    let mut page = Page::by_name(1_000);
+    let mut all = Map::new();
     loop {
         let listing = entries.list(page).await?;
         all.extend(
             listing.entries().iter().map(|entry| (entry.key().name().to_string(), text(entry.value()))),
         );
-        match listing.entries().last().filter(|_| listing.has_more()) {
-            Some(last) => page = Page::after(last.key().name().clone(), 1_000),
-            None => return Ok(all),
+        match listing.entries().last() {
+            Some(last) if listing.has_more() => page = Page::after(last.key().name().clone(), 1_000),
+            _ => return Ok(all),
         }
     }
 }

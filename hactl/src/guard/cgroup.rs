@@ -20,7 +20,10 @@ pub(super) struct Cgroup(PathBuf);
 impl Cgroup {
     /// Creates the cgroup of this keeper. Root needs none, because it may kill any process.
     pub(super) fn create() -> Option<Self> {
-        let path = path(getpid()).filter(|_| !geteuid().is_root())?;
+        if geteuid().is_root() {
+            return None;
+        }
+        let path = path(getpid())?;
         fs::create_dir(&path).ok().map(|()| Self(path))
     }
 

@@ -191,7 +191,8 @@ pub(crate) struct Start<'a> {
 
 impl<'a> Start<'a> {
     pub(crate) fn new(line: &'a CommandLine, streams: [OwnedFd; 3]) -> Self {
-        let (place, stopped) = (Place::default(), Addressee::default());
+        let place = Place::default();
+        let stopped = Addressee::default();
         Self { line, place, stopped, environment: Vec::new(), streams, interactive: false }
     }
 

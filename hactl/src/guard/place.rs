@@ -38,7 +38,8 @@ impl Identity {
     pub(crate) fn impersonate<T: Send>(&self, test: impl FnOnce() -> T + Send) -> io::Result<T> {
         let as_user = || {
             let groups: Vec<_> = self.groups.iter().copied().map(process::Gid::from_raw).collect();
-            let (own_user, own_group) = (process::getuid(), process::getgid());
+            let own_user = process::getuid();
+            let own_group = process::getgid();
             thread::set_thread_groups(&groups)?;
             thread::set_thread_res_gid(own_group, process::Gid::from_raw(self.group), own_group)?;
             thread::set_thread_res_uid(own_user, process::Uid::from_raw(self.user), own_user)?;
@@ -64,7 +65,10 @@ impl Place {
 
     /// Gives `command` the hidden variables of this process under their real names.
     pub(super) fn reveal(&self, command: &mut Command) {
-        for (hidden, value) in std::env::vars_os().filter(|_| self.identity.is_some()) {
+        if self.identity.is_none() {
+            return;
+        }
+        for (hidden, value) in std::env::vars_os() {
             if let Some(name) = hidden.to_str().and_then(|hidden| hidden.strip_prefix(HIDDEN)) {
                 command.env_remove(&hidden).env(name, value);
             }

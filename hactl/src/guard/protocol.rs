@@ -188,7 +188,8 @@ impl Socket {
         if !files.is_empty() {
             attached.push(SendAncillaryMessage::ScmRights(files));
         }
-        let (bytes, flags) = (serde_json::to_vec(message)?, SendFlags::DONTWAIT | SendFlags::NOSIGNAL);
+        let bytes = serde_json::to_vec(message)?;
+        let flags = SendFlags::DONTWAIT | SendFlags::NOSIGNAL;
         rustix::net::sendmsg(&self.0, &[IoSlice::new(&bytes)], &mut attached, flags)?;
         Ok(())
     }

@@ -43,7 +43,8 @@ impl Steps {
 pub(super) fn run() -> ExitCode {
     let mut words = std::env::args_os().skip(1);
     let steps = words.next().and_then(|text| serde_json::from_str::<Steps>(text.to_str()?).ok());
-    let (Some(steps), Some(program)) = (steps, words.next()) else { return ExitCode::from(125) };
+    let Some(steps) = steps else { return ExitCode::from(125) };
+    let Some(program) = words.next() else { return ExitCode::from(125) };
     let Some(keeper) = die_with(steps.keeper) else { return ExitCode::from(125) };
     if steps.enters_cgroup {
         Cgroup::enter(keeper);
@@ -86,7 +87,10 @@ fn die_with(keeper: i32) -> Option<Pid> {
 
 /// Explains the cause when the kernel reports "no such file" for a script that exists.
 pub(super) fn explain(program: &OsStr, error: io::Error) -> io::Error {
-    let line = first_line(Path::new(program)).filter(|_| error.kind() == ErrorKind::NotFound);
+    if error.kind() != ErrorKind::NotFound {
+        return error;
+    }
+    let line = first_line(Path::new(program));
     let cause = match line.as_ref().and_then(|line| line.strip_prefix("#!")) {
         Some(line) if line.ends_with("\r\n") => "its lines end in CRLF; convert it with `dos2unix`".into(),
         Some(line) => format!("its first line names {:?}, which does not exist", line.trim()),

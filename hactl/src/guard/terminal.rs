@@ -32,7 +32,8 @@ impl Terminal {
     /// A command in a pipeline gets the terminal only on demand, because a pager may need it.
     pub(super) fn open(owner: i32, input: &OwnedFd, output: &OwnedFd) -> Option<Self> {
         let device = File::open("/dev/tty").ok()?;
-        let (modes, owner) = (tcgetattr(&device).ok()?, Pid::from_raw(owner)?);
+        let modes = tcgetattr(&device).ok()?;
+        let owner = Pid::from_raw(owner)?;
         let is_lent = isatty(input) && isatty(output) && front(&device) == Some(owner);
         Some(Self {
             device,
@@ -71,7 +72,8 @@ impl Terminal {
             }
         }
         if self.is_wanted && front(&self.device).is_some_and(|group| [self.owner, command].contains(&group)) {
-            (self.is_wanted, self.is_lent) = (false, true);
+            self.is_wanted = false;
+            self.is_lent = true;
             ignore(tcsetpgrp(&self.device, command));
             ignore(kill_process_group(command, Signal::CONT));
         }

@@ -155,7 +155,8 @@ impl Stat {
         // The process name before the `)` can contain any character.
         let mut fields = text.rsplit_once(')')?.1.split_whitespace();
         let state = fields.next()?;
-        let (is_zombie, is_stopped) = (state == "Z", state == "T");
+        let is_zombie = state == "Z";
+        let is_stopped = state == "T";
         let mut number = || fields.next()?.parse().ok();
         Some(Self { is_zombie, is_stopped, parent: number()?, group: number()?, session: number()? })
     }

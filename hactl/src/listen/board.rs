@@ -165,7 +165,7 @@ impl Board {
     pub(crate) fn enter(&self, name: &str, kind: Kind, election: Option<&str>) -> Entry {
         let mut reports = lock(&self.0);
         // Without an HTTP server, a standby does not need the extra watch.
-        let node = reports.node.as_ref().filter(|_| reports.has_server);
+        let node = if reports.has_server { reports.node.as_ref() } else { None };
         let election = election.and_then(|it| Some((it.to_owned(), node?.election(it).ok()?.observe())));
         let mut names = [name.to_owned()].into_iter().chain((2_u32..).map(|it| format!("{name}#{it}")));
         let name = names.find(|name| !reports.tasks.contains_key(name)).unwrap_or_default();
@@ -222,12 +222,13 @@ impl Board {
     /// Without a `name`, the process must campaign in exactly one election.
     pub(super) fn leader(&self, name: Option<&str>) -> (u16, Value) {
         let reports = lock(&self.0);
-        let Some(node) = reports.node.as_ref().filter(|_| !reports.tasks.is_empty()) else {
+        let Some(node) = reports.node.as_ref() else { return connecting() };
+        if reports.tasks.is_empty() {
             return connecting();
-        };
+        }
         let elections = reports.tasks.values().filter_map(|task| task.election.as_ref());
         let elections: BTreeMap<&str, _> = elections.map(|(name, seen)| (name.as_str(), seen)).collect();
-        let only = elections.keys().next().copied().filter(|_| elections.len() == 1);
+        let only = if elections.len() == 1 { elections.keys().next().copied() } else { None };
         let Some((name, observer)) = name.or(only).and_then(|name| elections.get_key_value(name)) else {
             let names: Vec<_> = elections.keys().collect();
             let error = "ask for /leader/ELECTION, with an election in which this process stands";
@@ -246,7 +247,8 @@ impl Board {
     }
 
     pub(super) fn metrics(&self) -> String {
-        let (reports, mut text) = (lock(&self.0), String::new());
+        let reports = lock(&self.0);
+        let mut text = String::new();
         text += &head("hactl_info", "1, with the version as a label");
         text += concat!("hactl_info{version=\"", env!("CARGO_PKG_VERSION"), "\"} 1\n");
         let Some(node) = &reports.node else { return text };

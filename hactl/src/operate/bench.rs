@@ -34,7 +34,8 @@ pub(super) async fn run(operator: &Operator, options: &Options) -> Result<()> {
         ("hand-over", hand_overs(operator, &lock, options.rounds).await?),
         ("fail-over", fail_overs(operator, &lock, options.fail_overs).await?),
     ];
-    let (mut table, mut object) = (Table::new(&["WHAT", "ROUNDS", "MEDIAN", "99TH PERCENTILE"]), json!({}));
+    let mut table = Table::new(&["WHAT", "ROUNDS", "MEDIAN", "99TH PERCENTILE"]);
+    let mut object = json!({});
     for (what, mut times) in figures.into_iter().filter(|(_, times)| !times.is_empty()) {
         times.sort();
         let [median, p99] = [50, 99].map(|percent| times[(times.len() * percent).div_ceil(100) - 1]);
@@ -70,7 +71,8 @@ pub(super) async fn commits(operator: &Operator, count: usize) -> Result<Vec<Dur
 /// Measures the time from the start of a release until a waiter in another session holds the lock.
 async fn hand_overs(operator: &Operator, lock: &Mutex, rounds: u16) -> Result<Vec<Duration>> {
     let other = operator.settings.connect(&Role::passing("hactl-waiter")).await?;
-    let (locks, mut times) = ([other.mutex(lock.name())?, lock.clone()], Vec::new());
+    let locks = [other.mutex(lock.name())?, lock.clone()];
+    let mut times = Vec::new();
     let mut held = lock.acquire().await?;
     for waiter in locks.iter().cycle().take(rounds.into()) {
         let time;

@@ -17,7 +17,8 @@ pub(super) async fn report<T, D: Display>(
 ) -> Result<T> {
     let ignores_interrupt = signals::ignores_interrupt();
     let listen = |kind| signal(kind).map_err(Failure::own("listen for signals"));
-    let (mut interrupt, mut terminate) = (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
+    let mut interrupt = listen(SignalKind::interrupt())?;
+    let mut terminate = listen(SignalKind::terminate())?;
     signals::stops_are_caught();
     let number = tokio::select! {
         biased;

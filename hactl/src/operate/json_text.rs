@@ -44,8 +44,10 @@ pub(super) fn to_store(json: &RawValue) -> JsonText {
 
 /// Copies the tokens of `json`. Each string goes through `copy_string`, with its quotes.
 fn rewrite(json: &RawValue, copy_string: impl Fn(&str) -> String) -> JsonText {
-    let (text, mut line) = (json.get(), String::new());
-    let (mut string_start, mut is_escaped) = (None, false);
+    let text = json.get();
+    let mut line = String::new();
+    let mut string_start = None;
+    let mut is_escaped = false;
     for (at, character) in text.char_indices() {
         match (string_start, character) {
             (None, '"') => string_start = Some(at),

@@ -198,7 +198,8 @@ impl Set {
 }
 
 async fn show(operator: &Operator, set: &str) -> Result<()> {
-    let (names, inspect) = (operator.node.named_partitions(set)?.names(), operator.node.inspect());
+    let names = operator.node.named_partitions(set)?.names();
+    let inspect = operator.node.inspect();
     let read = async { tokio::try_join!(names.list(), inspect.partitions(set)) };
     let (names, report) = operator.settings.read(Box::pin(read)).await?;
     let mut owners = BTreeMap::new();

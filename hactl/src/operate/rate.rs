@@ -39,8 +39,8 @@ impl Command {
     pub(super) async fn run(self, operator: &Operator) -> Result<()> {
         match self {
             Self::Acquire { name, rate, uses, timeout } => {
-                let (limit, timeout) =
-                    (operator.node.rate_limit(&name, rate)?, timeout.unwrap_or(Duration::MAX));
+                let limit = operator.node.rate_limit(&name, rate)?;
+                let timeout = timeout.unwrap_or(Duration::MAX);
                 let acquired = tokio::select! {
                     biased;
                     acquired = limit.acquire_many(uses) => Some(acquired),

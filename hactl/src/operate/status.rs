@@ -182,7 +182,9 @@ async fn sections(operator: &Operator, topics: &[Topic], name: Option<&str>) -> 
         sections.push(section(operator, *topic, name).await?);
     }
     operator.warn_if_held_back();
-    if let Some(name) = name.filter(|_| sections.iter().all(|it| it.count == 0)) {
+    if let Some(name) = name
+        && sections.iter().all(|it| it.count == 0)
+    {
         let command = match &sections[..] {
             [section] => format!("hactl status {}", section.key.replace('_', "-")),
             _ => "hactl status".to_owned(),
@@ -194,7 +196,8 @@ async fn sections(operator: &Operator, topics: &[Topic], name: Option<&str>) -> 
 }
 
 async fn check(operator: &Operator, options: &Options, threshold: Threshold) -> Result<()> {
-    let ((topics, name), mut found) = (options.scope()?, problems::read(operator).await?.found);
+    let (topics, name) = options.scope()?;
+    let mut found = problems::read(operator).await?.found;
     found.problems.retain(|Problem { kind, name: own, .. }| {
         let is_named = |name| own == name || *kind == Some(Kind::Node) && is_of(own, name);
         kind.is_none_or(|kind| topics.iter().any(|it| it.kind() == kind) && name.is_none_or(is_named))
@@ -312,7 +315,8 @@ async fn section(operator: &Operator, topic: Topic, name: Option<&str>) -> Resul
 }
 
 async fn all_nodes(operator: &Operator) -> Result<Section> {
-    let (names, mut table) = (names(operator, Kind::Node).await?, Table::new(&["NODE"]));
+    let names = names(operator, Kind::Node).await?;
+    let mut table = Table::new(&["NODE"]);
     names.iter().for_each(|name| table.row(&[name]));
     let objects = names.iter().map(|name| json!({ "name": name })).collect();
     let inspect = operator.node.inspect();
@@ -349,7 +353,8 @@ async fn gather<T: Rows, R: Into<Found<T>>>(
         section.problems.extend(report.problems);
         if operator.settings.flags.json {
             let mut object = output::json(found);
-            (object["name"], object["as_of"]) = (name.as_str().into(), output::json(&report.as_of));
+            object["name"] = name.as_str().into();
+            object["as_of"] = output::json(&report.as_of);
             section.objects.push(object);
         } else {
             found.rows(name, report.as_of.time, &mut section.table);
@@ -362,7 +367,8 @@ async fn gather<T: Rows, R: Into<Found<T>>>(
 }
 
 pub(super) async fn names(operator: &Operator, kind: Kind) -> Result<Vec<String>> {
-    let (mut pages, mut names) = (operator.node.inspect().names(kind), Vec::new());
+    let mut pages = operator.node.inspect().names(kind);
+    let mut names = Vec::new();
     while let Some(page) = operator.settings.read(pages.next()).await? {
         names.extend(page.found);
     }
@@ -601,7 +607,8 @@ struct WorkSet {
 
 impl WorkSet {
     async fn read(inspect: &Inspector, name: &str) -> std::result::Result<Found<Self>, ha::Error> {
-        let (info, backlog) = (inspect.work_set(name).await?, inspect.backlog_with_problems(name).await?);
+        let info = inspect.work_set(name).await?;
+        let backlog = inspect.backlog_with_problems(name).await?;
         let found = info.found.zip(backlog.found).map(|(info, backlog)| Self { info, backlog });
         Ok(Found { found, as_of: backlog.as_of, problems: backlog.problems })
     }
@@ -632,9 +639,8 @@ impl Rows for WorkSet {
 
     fn details(&self, _name: &str, table: &mut Table) {
         for worker in &self.info.workers {
-            let (Some(kept), node) = (worker.kept, worker.node.as_ref().unwrap_or(&worker.session)) else {
-                continue;
-            };
+            let Some(kept) = worker.kept else { continue };
+            let node = worker.node.as_ref().unwrap_or(&worker.session);
             table.note(format_args!(
                 "{node} keeps {kept} of at most {} items",
                 worker.keep_limit.unwrap_or(0)

@@ -185,7 +185,8 @@ async fn confirm(operator: &Operator, election: &str, before: &ElectionInfo, to:
     if successor.gives_way == Some(false) {
         return Answer::Done;
     }
-    let (deadline, mut rival) = (clock::now() + SETTLING, None);
+    let deadline = clock::now() + SETTLING;
+    let mut rival = None;
     while clock::now() < deadline {
         let look = tokio::time::timeout(SETTLING, operator.node.inspect().election(election)).await;
         let Some(now) = look.ok().and_then(|report| report.ok()?.found) else { break };

@@ -97,7 +97,8 @@ async fn get(operator: &Operator, path: &EntryPath) -> Result<()> {
     if !operator.settings.flags.json {
         return output::bytes(entry.value());
     }
-    let (revision, text) = (entry.stamp().modified().as_u64(), std::str::from_utf8(entry.value()).ok());
+    let revision = entry.stamp().modified().as_u64();
+    let text = std::str::from_utf8(entry.value()).ok();
     operator.show(
         json!({ "name": path.name, "revision": revision, "bytes": entry.value().len(), "text": text }),
         "",
@@ -105,13 +106,16 @@ async fn get(operator: &Operator, path: &EntryPath) -> Result<()> {
 }
 
 async fn collections(operator: &Operator) -> Result<()> {
-    let (names, mut table) = (status::names(operator, Kind::Collection).await?, Table::new(&["COLLECTION"]));
+    let names = status::names(operator, Kind::Collection).await?;
+    let mut table = Table::new(&["COLLECTION"]);
     names.iter().for_each(|name| table.row(&[name]));
     operator.show(json!({ "collections": names }), table)
 }
 
 async fn list(operator: &Operator, collection: &str) -> Result<()> {
-    let (inspect, mut entries, mut after) = (operator.node.inspect(), Vec::new(), None);
+    let inspect = operator.node.inspect();
+    let mut entries = Vec::new();
+    let mut after = None;
     loop {
         let page =
             operator.settings.read(inspect.collection(collection, after.as_deref(), 1_000)).await?.found;

@@ -65,7 +65,8 @@ async fn follow(settings: Settings, options: Options) -> Result<()> {
     let mut alarm = source.watch(&node)?;
     let every =
         options.every.unwrap_or(Duration::from_secs(if matches!(alarm, Alarm::None) { 1 } else { 10 }));
-    let (mut shown, mut executed) = (None, None);
+    let mut shown = None;
+    let mut executed = None;
     loop {
         let state = match settings.read(source.read(&node)).await {
             Err(failure) if failure.cause == Cause::Unreachable => None,

@@ -168,7 +168,8 @@ impl Worker<'_> {
     /// Runs commands until stopped. After a failure, the others exit before anything is released.
     async fn serve(&self) -> Result<()> {
         // The stream replaces a lost claim at once, while its command may still be stopping.
-        let (lanes, failure) = (Semaphore::new(self.options.parallel.into()), Cell::new(None));
+        let lanes = Semaphore::new(self.options.parallel.into());
+        let failure = Cell::new(None);
         let claims = self.work.stream(self.options.parallel.into()).take_until(self.control.stopped());
         let handle = async |claim: std::result::Result<_, ha::Error>| {
             let Some(_lane) = self.control.unless_stopped(lanes.acquire()).await else { return };
@@ -183,11 +184,14 @@ impl Worker<'_> {
 
     /// Warns of a key that keeps the work-set from draining, once for each.
     async fn explain_wait(&self) {
-        let (inspect, mut last) = (self.daemon.node.inspect(), None);
+        let inspect = self.daemon.node.inspect();
+        let mut last = None;
         loop {
             if let Ok(report) = inspect.work_set(&self.options.set).await {
                 let hindrance = report.found.as_ref().and_then(work_set::hindrance);
-                if let Some(hindrance) = hindrance.as_ref().filter(|_| hindrance != last) {
+                if hindrance != last
+                    && let Some(hindrance) = &hindrance
+                {
                     tracing::warn!("the work-set cannot drain: {hindrance}");
                 }
                 last = hindrance;
@@ -233,7 +237,8 @@ impl Worker<'_> {
             supervision.set_env(&variable, value);
         }
         self.control.unless_stopped(supervision.renewed_or_lost()).await;
-        let ((output, their_output), (errors, their_errors)) = (open_pipe()?, open_pipe()?);
+        let (output, their_output) = open_pipe()?;
+        let (errors, their_errors) = open_pipe()?;
         let payload = format!("{}\n", json_text::one_line(claim.item()));
         let streams = [guard::input(payload.as_bytes())?, their_output, their_errors];
         let start = Start::new(&self.line, streams).with(&self.options.setup);

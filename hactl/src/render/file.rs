@@ -105,7 +105,7 @@ impl Destination {
     /// Writes `content` to a temporary file for verification. Dropping the result deletes it.
     pub(super) fn stage(&self, content: &[u8], with_extension: bool) -> Result<Staged> {
         let mut path = self.helper(&format!("new-{}", std::process::id())).into_os_string();
-        if let Some(extension) = self.path.extension().filter(|_| with_extension) {
+        if with_extension && let Some(extension) = self.path.extension() {
             path.extend([".".as_ref(), extension]);
         }
         let staged = Staged(path.into());
@@ -117,7 +117,8 @@ impl Destination {
     pub(super) fn begin(&self, old: Option<Vec<u8>>, new: String) -> Result<Replacement> {
         let begin = || {
             let was_owed = self.lock_undo()?.is_some();
-            let (undo, part) = (Undo { old, new }, self.scratch("part"));
+            let undo = Undo { old, new };
+            let part = self.scratch("part");
             remove(&part.0)?;
             let mut lock = File::options().write(true).create_new(true).mode(0o600).open(&part.0)?;
             lock.try_lock()?;
@@ -176,7 +177,8 @@ impl Destination {
             // Write first and truncate afterwards, so that the file is never empty.
             let mut file = File::options().write(true).create(true).truncate(false).open(&self.path)?;
             self.asked.give(&file)?;
-            let (rights, attributes) = (Rights::of(&file)?, Attributes::of(&file));
+            let rights = Rights::of(&file)?;
+            let attributes = Attributes::of(&file);
             file.write_all(&content)?;
             file.set_len(content.len() as u64)?;
             // A write clears capabilities and the set-user-ID bit.
@@ -285,7 +287,9 @@ pub(super) struct Replacement {
 impl Replacement {
     pub(super) fn install(&self, staged: &Staged) -> Result<()> {
         let destination = &self.destination;
-        if let Some(old) = self.undo.old.as_ref().filter(|_| destination.backup) {
+        if destination.backup
+            && let Some(old) = self.undo.old.as_ref()
+        {
             destination.create_whole(&destination.backup_path(), old).map_err(destination.failure())?;
         }
         destination.install(staged).map_err(destination.failure())?;
@@ -327,7 +331,10 @@ fn resolve(path: &Path) -> PathBuf {
     for _ in 0..LINKS {
         // A loop gives a different error, as does a symlink that the kernel refuses to follow.
         let is_missing = path.metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound);
-        let Some(target) = fs::read_link(&path).ok().filter(|_| is_missing) else { break };
+        if !is_missing {
+            break;
+        }
+        let Ok(target) = fs::read_link(&path) else { break };
         path.pop();
         path.push(target);
     }

@@ -41,10 +41,12 @@ pub(crate) async fn run(settings: Settings, options: Options) -> Result<Exit> {
     all.iter().try_for_each(Options::check)?;
     Options::check_together(&all)?;
     // Recover before connecting: an unverified file must not stay during a long store outage.
-    for service in all.iter().filter(|_| !options.dry_run) {
-        service.recover();
+    if !options.dry_run {
+        for service in &all {
+            service.recover();
+        }
     }
-    let rollout_task = options.following.task().filter(|_| !options.dry_run);
+    let rollout_task = if options.dry_run { None } else { options.following.task() };
     if !options.command.is_empty() || rollout_task.is_some() {
         let task = rollout_task.unwrap_or_else(|| format!("render/{}", std::process::id()));
         let startup = Startup {
@@ -142,7 +144,8 @@ pub(crate) async fn unit(
     entry: &Entry,
     control: &Control,
 ) -> Result<Exit> {
-    let (rendering, is_written) = (Control::new(), watch::Sender::new(false));
+    let rendering = Control::new();
+    let is_written = watch::Sender::new(false);
     let disk = Disk::new(&daemon.node, &rendering);
     let service = Service { settings: &daemon.settings, node: &daemon.node, options, disk };
     let (orders, follow) = rollout::follow(service, daemon, entry, &rendering)?;
@@ -169,7 +172,8 @@ pub(crate) async fn unit(
         exit
     };
     let render = async {
-        let (command, refreshes) = (options.line().map(|_| control), control.refreshes());
+        let command = options.line().map(|_| control);
+        let refreshes = control.refreshes();
         Renderer {
             command,
             refreshes,
@@ -263,7 +267,8 @@ impl<'a> Renderer<'a> {
                 backoff.pause(clock::now())
             };
             told = failures;
-            let (control, edits) = (self.control, edits::warn(plan.templates, self.service.options));
+            let control = self.control;
+            let edits = edits::warn(plan.templates, self.service.options);
             control.unless_stopped(beside(self.next_change(retry), edits)).await;
         }
     }
@@ -306,7 +311,8 @@ impl<'a> Renderer<'a> {
     }
 
     async fn apply(&mut self, plan: &mut Plan, turn: Option<&SemaphoreGuard>) -> Result<()> {
-        let (options, mut replaced) = (self.service.options, Vec::new());
+        let options = self.service.options;
+        let mut replaced = Vec::new();
         if let Err(failure) = self.service.replace(plan, &mut replaced).await {
             return self.take_back(replaced, failure).await;
         }
@@ -358,7 +364,10 @@ impl<'a> Renderer<'a> {
         let options = self.service.options;
         // A command that has not started yet gets no reload.
         let is_reloaded = self.command.is_none_or(Control::has_listener);
-        let Some(name) = options.unit.as_ref().filter(|_| is_reloaded) else { return Ok(()) };
+        if !is_reloaded {
+            return Ok(());
+        }
+        let Some(name) = options.unit.as_ref() else { return Ok(()) };
         if tokio::time::timeout(options.timeout, unit::has_started(name, self.control)).await == Ok(true) {
             return Ok(());
         }

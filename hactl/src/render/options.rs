@@ -155,7 +155,11 @@ impl Options {
                 "--reload runs once for all files, so {FILE} stays as it is; write the path itself"
             );
         }
-        self.reload().iter().filter(|_| self.unit.is_some()).try_for_each(CommandLine::check)?;
+        if self.unit.is_some()
+            && let Some(reload) = self.reload()
+        {
+            reload.check()?;
+        }
         self.following.check_state()?;
         self.setup
             .check(self.verify.iter().chain(&self.reload).chain(&self.following.check).chain(&self.line()))
@@ -163,7 +167,8 @@ impl Options {
 
     /// Rejects two templates for one file, which would overwrite each other forever.
     pub(crate) fn check_together<'a>(all: impl IntoIterator<Item = &'a Self>) -> Result<()> {
-        let (mut written, mut templates) = (BTreeSet::new(), BTreeSet::new());
+        let mut written = BTreeSet::new();
+        let mut templates = BTreeSet::new();
         for options in all {
             templates.extend(options.files.iter().filter_map(|pair| pair.template.canonicalize().ok()));
             if let Some(twice) = options.destinations().find(|it| !written.insert(it.path.clone())) {

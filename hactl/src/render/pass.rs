@@ -62,8 +62,8 @@ pub(super) struct Change {
 impl Service<'_> {
     /// Reads the store and the files, and changes nothing. `rollout` is the value of `rollout()`.
     pub(super) async fn plan(&self, rollout: Option<&str>) -> Plan {
-        let (mut plan, mut values) =
-            (Plan::default(), Arc::new(Values::from([(Source::Rollout, rollout.into())])));
+        let mut plan = Plan::default();
+        let mut values = Arc::new(Values::from([(Source::Rollout, rollout.into())]));
         for pair in &self.options.files {
             match self.change(pair, &mut values, &mut plan).await {
                 Ok(change) if change.has_new_text() => plan.changes.push(change),
@@ -83,10 +83,13 @@ impl Service<'_> {
     }
 
     async fn change(&self, pair: &Pair, values: &mut Arc<Values>, plan: &mut Plan) -> Result<Change> {
-        let (path, machine) = (pair.template.clone(), self.settings.machine());
+        let path = pair.template.clone();
+        let machine = self.settings.machine();
         let template = Arc::new(self.disk.work(move || Template::load(&path, &machine)).await?);
         let new = self.render(&template, values, &mut plan.sources).await;
-        let (file, options, templates) = (pair.file.clone(), self.options.clone(), template.files());
+        let file = pair.file.clone();
+        let options = self.options.clone();
+        let templates = template.files();
         plan.templates.extend(templates.iter().cloned());
         self.disk
             .work(move || {
@@ -102,8 +105,9 @@ impl Service<'_> {
         read: &mut BTreeSet<Source>,
     ) -> Result<String> {
         loop {
-            let (template, known, minimums) =
-                (Arc::clone(template), Arc::clone(values), self.options.min.clone());
+            let template = Arc::clone(template);
+            let known = Arc::clone(values);
+            let minimums = self.options.min.clone();
             match self.disk.work(move || template.run(known, minimums)).await? {
                 Step::Text(text) => return Ok(text),
                 Step::Needs(source) => {
@@ -125,7 +129,8 @@ impl Service<'_> {
                     Err(failure) => plan.failures.push(failure),
                 }
             }
-            let (name, difference) = (change.name(), change.difference());
+            let name = change.name();
+            let difference = change.difference();
             let text = harmless(difference.strip_suffix('\n').unwrap_or(&difference));
             output::show(self.settings.flags.json, json!({ "file": name, "diff": difference }), text)?;
         }
@@ -157,11 +162,13 @@ impl Service<'_> {
                 return Err(failure);
             }
         }
-        match self.options.verify.as_ref().filter(|_| self.verifies_each().is_none() && !replaced.is_empty())
+        if let Some(verify) = self.options.verify.as_ref()
+            && self.verifies_each().is_none()
+            && !replaced.is_empty()
         {
-            Some(verify) => self.execute(verify, &self.options.setup).await,
-            None => Ok(()),
+            return self.execute(verify, &self.options.setup).await;
         }
+        Ok(())
     }
 
     async fn install(&self, change: Change, staged: Staged, replaced: &mut Vec<Replacement>) -> Result<()> {
@@ -188,7 +195,8 @@ impl Service<'_> {
 
     async fn stage(&self, change: &Change) -> Result<Staged> {
         let with_extension = self.verifies_each().is_some_and(|verify| verify.mentions(FILE_WITH_EXTENSION));
-        let (destination, new) = (change.destination.clone(), change.new.clone());
+        let destination = change.destination.clone();
+        let new = change.new.clone();
         let staged = self.disk.work(move || destination.stage(new.as_bytes(), with_extension)).await?;
         let Some(verify) = self.verifies_each() else { return Ok(staged) };
         // The verification may run in another directory.
@@ -243,7 +251,8 @@ impl Change {
     }
 
     fn difference(&self) -> String {
-        let (name, old) = (self.name(), text(self.old.as_deref().unwrap_or_default()));
+        let name = self.name();
+        let old = text(self.old.as_deref().unwrap_or_default());
         if !self.has_new_text() {
             return format!("{}--- {name}\n+++ {name}\n", self.rights);
         }

@@ -72,9 +72,9 @@ impl Rights {
         if (self.or(present).user, self.or(present).group) == (present.user, present.group) {
             return Ok(());
         }
-        let (user, group) = (self.user.filter(|_| self.user != present.user), self.group);
-        fchown(file, user, group.filter(|_| group != present.group))
-            .map_err(failed("give it its owner and group"))
+        let user = if self.user == present.user { None } else { self.user };
+        let group = if self.group == present.group { None } else { self.group };
+        fchown(file, user, group).map_err(failed("give it its owner and group"))
     }
 
     pub(super) fn give_mode(self, file: &File) -> io::Result<()> {
@@ -96,7 +96,8 @@ pub(super) struct Attributes {
 
 impl Attributes {
     pub(super) fn of(file: &File) -> io::Result<Self> {
-        let (mut names, mut value) = (vec![0; ATTRIBUTE_BYTES], vec![0; ATTRIBUTE_BYTES]);
+        let mut names = vec![0; ATTRIBUTE_BYTES];
+        let mut value = vec![0; ATTRIBUTE_BYTES];
         let length = match flistxattr(file, &mut names[..]) {
             Err(Errno::NOTSUP | Errno::NOSYS) => 0,
             listed => listed.map_err(failed("list its extended attributes"))?,

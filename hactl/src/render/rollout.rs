@@ -94,12 +94,18 @@ impl Orders {
     pub(super) async fn next(&mut self) {
         let order = OptionFuture::from(self.incoming.as_mut().map(mpsc::UnboundedReceiver::recv)).await;
         let Some(Order { value, turn, done }) = order.flatten() else { return std::future::pending().await };
-        (self.value, self.turn, self.done) = (Some(value), turn, Some(done));
+        self.value = Some(value);
+        self.turn = turn;
+        self.done = Some(done);
     }
 
     /// Reports the outcome of the pass to the follower.
     pub(super) fn answer(&mut self, failures: &[Failure]) {
-        let (Some(done), turn) = (self.done.take(), self.turn.take()) else { return };
+        let Some(done) = self.done.take() else {
+            self.turn = None;
+            return;
+        };
+        let turn = self.turn.take();
         let failure = failures.first().map(|failure| match failure.cause {
             Cause::Unreachable | Cause::Unknown => Failure::new(Cause::Lost, failure),
             _ => failure.clone(),

@@ -85,7 +85,9 @@ impl<'a> Follower<'a> {
 
     /// Returns `None` if a stop is requested first.
     async fn join(target: &'a Target<'a>, entry: &'a Entry, path: &'a Path) -> Result<Option<Self>> {
-        let (daemon, name, file) = (target.daemon, target.name.to_owned(), path.to_owned());
+        let daemon = target.daemon;
+        let name = target.name.to_owned();
+        let file = path.to_owned();
         let state = Disk::new(&daemon.node, target.control).work(move || State::load(&file, &name)).await?;
         if let Some(release) = state.has() {
             target.resume(release).await;
@@ -110,7 +112,9 @@ impl<'a> Follower<'a> {
     }
 
     async fn follow(mut self) -> Result<()> {
-        let (control, mut alarm, mut told) = (self.target.control, self.rollout.watch()?, None);
+        let control = self.target.control;
+        let mut alarm = self.rollout.watch()?;
+        let mut told = None;
         while control.stop_signal().is_none() {
             let began = clock::now();
             let retry = match self.step().await {
@@ -190,7 +194,8 @@ impl<'a> Follower<'a> {
 
     /// For [`Step::Record`], it leaves the new record in `situation`.
     fn decide(&self, situation: &mut Situation) -> Step {
-        let (node, before) = (self.membership.node(), situation.record.clone());
+        let node = self.membership.node();
+        let before = situation.record.clone();
         // Until the store has the node's report, the outcome of its turn could be misread.
         let number =
             |has: &Release| before.versions.iter().find(|it| it.mark == has.mark).map(|it| it.number);
@@ -224,7 +229,8 @@ impl<'a> Follower<'a> {
     }
 
     async fn take_turn(&mut self) -> Result<()> {
-        let (Target { daemon, control, name, .. }, node) = (self.target, self.membership.node());
+        let Target { daemon, control, name, .. } = self.target;
+        let node = self.membership.node();
         let mutex = daemon.node.mutex(&format!("{}@{node}", self.rollout.group.name()))?;
         let prepare = async {
             let guard = daemon.settings.read(mutex.acquire()).await?;
@@ -235,10 +241,10 @@ impl<'a> Follower<'a> {
         let Some((guard, mut snapshot)) = control.unless_stopped(prepare).await.transpose()? else {
             return Ok(());
         };
-        let Some(latest) = snapshot.situation.record.latest().filter(|_| snapshot.situation.may_begin(node))
-        else {
+        let Some(latest) = snapshot.situation.record.latest() else { return Ok(()) };
+        if !snapshot.situation.may_begin(node) {
             return Ok(());
-        };
+        }
         let release = self.fetch(latest).await?;
         snapshot.situation.begin(node);
         if !self.rollout.save(&snapshot, guard.fence(Txn::new())).await? {
@@ -300,15 +306,18 @@ impl<'a> Follower<'a> {
                 self.backoff.on_success();
             }
             Err(failure) => self.entry.update(|task| {
-                (task.failures, task.failure) = (task.failures + 1, Some(failure.to_string()));
+                task.failures += 1;
+                task.failure = Some(failure.to_string());
             }),
         }
         changed
     }
 
     async fn note(&mut self, passed: Option<Release>, is_touched: bool) -> Result<()> {
-        let (mut state, path) = (self.state.clone(), self.path.to_owned());
-        (state.passed, state.is_touched) = (passed, is_touched);
+        let mut state = self.state.clone();
+        let path = self.path.to_owned();
+        state.passed = passed;
+        state.is_touched = is_touched;
         let disk = Disk::new(&self.target.daemon.node, self.target.control);
         self.state = disk.work(move || state.save(&path).map(|()| state)).await?;
         Ok(())

@@ -170,7 +170,8 @@ impl<'a> Rollout<'a> {
     /// Commits `txn` together with the record of `snapshot`. Returns false if another process has
     /// written the record since it was read.
     pub(crate) async fn save(&self, snapshot: &Snapshot, txn: Txn) -> Result<bool> {
-        let (key, record) = (self.records.entries().key(self.name)?, &snapshot.situation.record);
+        let key = self.records.entries().key(self.name)?;
+        let record = &snapshot.situation.record;
         let txn = match snapshot.stamp.clone() {
             Some(stamp) if record.latest().is_none() => txn.unchanged(stamp.clone()).delete(stamp),
             Some(stamp) => txn.update(stamp, self.records.encode(record)?),

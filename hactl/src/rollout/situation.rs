@@ -191,7 +191,8 @@ impl Situation {
         self.record.stopped_by = None;
         self.drop_deserted_turns();
         for turn in self.record.turns.values_mut().filter(|turn| turn.phase != Phase::Running) {
-            (turn.phase, turn.attempts) = (Phase::Due, 0);
+            turn.phase = Phase::Due;
+            turn.attempts = 0;
         }
     }
 
@@ -208,7 +209,8 @@ impl Situation {
 
     /// The state of a node that lacks the latest version, and the reason.
     fn lag(&self, node: &str) -> Option<(&'static str, String)> {
-        let (report, turn) = (self.reports.get(node), self.record.turns.get(node));
+        let report = self.reports.get(node);
+        let turn = self.record.turns.get(node);
         let activity = report.map_or("it is gone", |report| &report.activity);
         let and_activity = |reason: &str| {
             if activity.is_empty() { reason.to_owned() } else { format!("{reason}; {activity}") }

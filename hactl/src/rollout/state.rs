@@ -58,7 +58,7 @@ impl State {
 
     /// The installed version, if it passed the check and no change has started since.
     pub(super) fn has(&self) -> Option<&Release> {
-        self.passed.as_ref().filter(|_| !self.is_touched)
+        if self.is_touched { None } else { self.passed.as_ref() }
     }
 
     /// Replaces the file atomically. Only its owner can read it, because it contains the value.

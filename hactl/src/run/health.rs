@@ -80,7 +80,8 @@ pub(super) async fn probe(
     passed: impl FnOnce(),
 ) -> String {
     let probe = Check { unit, line, told: &supervision.environment };
-    let (limit, pause) = (unit.options.probe_start, WHILE_STARTING.min(unit.options.check_every));
+    let limit = unit.options.probe_start;
+    let pause = WHILE_STARTING.min(unit.options.check_every);
     let mut last = None;
     let success = probe.until_success(pause, |complaint| last = Some(complaint));
     if tokio::time::timeout(by.saturating_since(clock::now()), success).await.is_err() {
@@ -105,7 +106,8 @@ impl Check<'_> {
         let mut complaint = self.once().await.err();
         loop {
             if let Some(complaint) = complaint {
-                let (check, failure) = (Visible(self.line.name()), self.show(complaint));
+                let check = Visible(self.line.name());
+                let failure = self.show(complaint);
                 let name = self.unit.name();
                 tracing::warn!(
                     "the check `{check}` of {name:?} fails ({failure}), so this node does not serve"
@@ -127,8 +129,10 @@ impl Check<'_> {
     fn show(&self, Complaint { summary, output }: Complaint) -> String {
         let lines: Vec<&str> = lines(&output).collect();
         // If there is only one line, the summary already shows it.
-        for line in lines.iter().skip(lines.len().saturating_sub(LOGGED_LINES)).filter(|_| lines.len() > 1) {
-            tracing::warn!("{:?} says: {}", self.line.program, Visible(line));
+        if lines.len() > 1 {
+            for line in lines.iter().skip(lines.len().saturating_sub(LOGGED_LINES)) {
+                tracing::warn!("{:?} says: {}", self.line.program, Visible(line));
+            }
         }
         self.unit.record.entry.update(|task| task.output = Some(output));
         summary
@@ -145,7 +149,8 @@ impl Check<'_> {
     }
 
     async fn until_failure(&self) -> Complaint {
-        let (options, mut failures) = (self.unit.options, 0);
+        let options = self.unit.options;
+        let mut failures = 0;
         loop {
             tokio::time::sleep(options.check_every).await;
             match self.once().await {
@@ -189,7 +194,8 @@ fn lines(output: &str) -> impl DoubleEndedIterator<Item = &str> {
 }
 
 async fn tail(mut pipe: pipe::Receiver) -> String {
-    let (mut kept, mut buffer) = (Vec::new(), vec![0; 8 * 1024]);
+    let mut kept = Vec::new();
+    let mut buffer = vec![0; 8 * 1024];
     while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
         kept.extend(&buffer[..length]);
         kept.drain(..kept.len().saturating_sub(OUTPUT_BYTES));

@@ -58,10 +58,15 @@ impl Held {
     ) -> Result<Answer> {
         let job =
             options.schedule()?.zip(options.job_name()).map(|(schedule, name)| node.job(name, schedule));
-        let (job, mut run) = (job.transpose()?, None);
+        let job = job.transpose()?;
+        let mut run = None;
         // A service must not hold the lock while it waits for its next run.
-        if let Some(job) = job.as_ref().filter(|_| options.is_recurring()) {
-            options.next_run().into_iter().for_each(|next| tracing::info!("{next}"));
+        if let Some(job) = &job
+            && options.is_recurring()
+        {
+            if let Some(next) = options.next_run() {
+                tracing::info!("{next}");
+            }
             run = Some(job.next().await?);
         }
         let thing = match Thing::acquire(node, second, options, supervisor).await? {
@@ -70,7 +75,9 @@ impl Held {
             Asked::Granted(thing) => Some(thing),
         };
         // Record a one-off run last, so that giving up on the lock does not use up the interval.
-        if let Some(job) = job.filter(|_| !options.is_recurring()) {
+        if let Some(job) = job
+            && !options.is_recurring()
+        {
             run = job.begin_if_due().await?;
             if run.is_none() {
                 return refuse_future_run(node, job.name()).await.map(|()| Answer::Done);
@@ -162,7 +169,8 @@ impl Thing {
         options: &Options,
         supervisor: &Supervisor,
     ) -> std::result::Result<Asked, Error> {
-        let (note, at_once) = (note(options), options.tries());
+        let note = note(options);
+        let at_once = options.tries();
         let thing = if let Some(name) = &options.lead {
             let election = election(node, second, name, options)?.priority(options.priority).note(&note)?;
             campaign(node, election, supervisor, at_once).await?.map(Self::Leadership)
@@ -179,7 +187,8 @@ impl Thing {
             let lock = node.rw_lock(name)?.note(&note)?;
             if at_once { lock.try_write().await? } else { Some(lock.write().await?) }.map(Self::Write)
         } else if let Some(permit) = &options.permit {
-            let (lock, take) = (node.semaphore(&permit.name, permit.permits)?.note(&note)?, permit.take);
+            let lock = node.semaphore(&permit.name, permit.permits)?.note(&note)?;
+            let take = permit.take;
             if at_once { lock.try_acquire_many(take).await? } else { Some(lock.acquire_many(take).await?) }
                 .map(Self::Permit)
         } else if let Some((name, count)) = &options.slot {

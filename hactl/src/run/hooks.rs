@@ -127,7 +127,8 @@ impl<'a> Hooks<'a> {
 
     fn report(&self, event: Event, reason: &str) {
         let Some(grant) = self.supervision.grants.first() else { return };
-        let (name, token) = (grant.name(), grant.token());
+        let name = grant.name();
+        let token = grant.token();
         let colon = if reason.is_empty() { "" } else { ": " };
         let part = self.partition.map(|it| format!("partition {it} of ")).unwrap_or_default();
         let line = format!("{event} {part}{name:?} with token {token}{colon}{reason}");

@@ -285,7 +285,8 @@ impl Unit<'_> {
 
     /// Tries to acquire the grant for as long as the check succeeds.
     async fn acquire(&self) -> Result<Answer> {
-        let (options, node) = (self.options, &self.daemon.node);
+        let options = self.options;
+        let node = &self.daemon.node;
         let supervisor = &self.record.supervisor;
         if !options.holds_something() {
             return Held::acquire(node, self.second, options, supervisor).await;
@@ -402,7 +403,8 @@ impl Unit<'_> {
                 tokio::time::sleep(Duration::from_secs(1)).await;
                 continue;
             }
-            let (mut healthy, mut serving) = (self.is_healthy.subscribe(), self.is_serving.subscribe());
+            let mut healthy = self.is_healthy.subscribe();
+            let mut serving = self.is_serving.subscribe();
             if is_ready() == ready {
                 tokio::select! {
                     _ = healthy.changed() => {}

@@ -370,7 +370,10 @@ impl Options {
 
     /// Describes when a recurring job is next due, so that a wrong time zone is noticed early.
     pub(crate) fn next_run(&self) -> Option<String> {
-        let (schedule, job) = self.schedule().ok()?.zip(self.job_name()).filter(|_| self.is_recurring())?;
+        if !self.is_recurring() {
+            return None;
+        }
+        let (schedule, job) = self.schedule().ok()?.zip(self.job_name())?;
         let now = Timestamp::from_millis(jiff::Timestamp::now().as_millisecond().try_into().ok()?);
         Some(match schedule.next_after(now) {
             Some(next) => format!("job {job:?} ({schedule}) is due next at {next}"),

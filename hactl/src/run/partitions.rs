@@ -98,12 +98,17 @@ pub(super) async fn run(unit: &Unit<'_>, name: &str) -> Result<Exit> {
 impl Owner<'_> {
     /// Returns once a stop is requested and all commands are dead.
     async fn own(&self, ownership: &mut Ownership) -> Result<Exit> {
-        let (control, ending, mut terms) = (self.unit.control, &self.unit.is_ending, FuturesUnordered::new());
-        let (mut healthy, mut serving) = (self.unit.is_healthy.subscribe(), self.unit.is_serving.subscribe());
-        let (mut published, mut exit) = (None, Ok(Exit::SUCCESS));
+        let control = self.unit.control;
+        let ending = &self.unit.is_ending;
+        let mut terms = FuturesUnordered::new();
+        let mut healthy = self.unit.is_healthy.subscribe();
+        let mut serving = self.unit.is_serving.subscribe();
+        let mut published = None;
+        let mut exit = Ok(Exit::SUCCESS);
         while !*ending.borrow() || !terms.is_empty() {
             // Read the time first, so a refusal that expires in between is not published forever.
-            let (next_change, profile) = (self.next_end_of_holding_back(), self.profile());
+            let next_change = self.next_end_of_holding_back();
+            let profile = self.profile();
             self.report_refusals();
             let is_open = !*ending.borrow();
             // A member that is not ready loses its partitions, also those that should wait for it.
@@ -266,7 +271,8 @@ impl Owner<'_> {
             self.unit.is_serving.send_replace(true);
             return;
         };
-        let (name, mut was_first) = (self.unit.name(), None);
+        let name = self.unit.name();
+        let mut was_first = None;
         loop {
             let has_changed = |view: &View| {
                 view.get(self.unit.daemon.node.node()).is_some()

@@ -19,8 +19,10 @@ pub(super) fn refusing(profile: Profile, partitions: &[&str]) -> Profile {
 }
 
 pub(super) fn plan(problem: &Problem) -> Plan {
-    let (seats, even) = (problem.seats(), Sticky::new().plan(problem));
-    let (mut owners, mut held) = (even.owners().to_vec(), even.counts(seats.len()));
+    let seats = problem.seats();
+    let even = Sticky::new().plan(problem);
+    let mut owners = even.owners().to_vec();
+    let mut held = even.counts(seats.len());
     for (partition, owner) in (0_u32..).zip(&mut owners) {
         let role = role(problem.name_of(partition as usize).unwrap_or(&partition.to_string()));
         let Some(seat) = owner.filter(|seat| refuses(&seats[*seat as usize], &role)) else { continue };

@@ -49,7 +49,8 @@ impl Timing {
             )));
         }
         let stop_before = stop_before.max(kill_before);
-        let (signal, stopped) = (stopping.stop_signal, stopping.stop_signal_to);
+        let signal = stopping.stop_signal;
+        let stopped = stopping.stop_signal_to;
         Ok(Self { proven, stop_before, kill_before, grace: stopping.stop, signal, stopped })
     }
 
@@ -85,7 +86,9 @@ impl Supervision {
     /// The first grant supplies the name and token.
     pub(crate) fn new(kind: &str, grants: Vec<Grant>, timing: Timing) -> Self {
         let mut supervision = Self { grants, timing, environment: Vec::new() };
-        if let (Some(grant), Some(fence)) = (supervision.grants.first().cloned(), supervision.fence()) {
+        if let Some(grant) = supervision.grants.first().cloned()
+            && let Some(fence) = supervision.fence()
+        {
             supervision.set_env("HA_KIND", kind);
             supervision.set_env("HA_NAME", grant.name());
             supervision.set_env("HA_TOKEN", grant.token());
@@ -185,7 +188,8 @@ impl Supervision {
         finished: impl Fn(),
     ) -> Ended {
         let mut stop = std::pin::pin!(stop);
-        let (mut is_lost, mut is_stopping) = (false, false);
+        let mut is_lost = false;
+        let mut is_stopping = false;
         // Check for a loss before a stop: after a sudden loss, there is no grace period.
         while let Some(deadlines) = self.deadlines() {
             child.extend(deadlines);

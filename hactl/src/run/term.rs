@@ -166,7 +166,8 @@ impl Term<'_> {
             task.held_back_until = task.held_back_until.max(self.supervisor.held_back_until());
         });
         if gives_way {
-            let (what, span) = (self.what(), options.hold_back);
+            let what = self.what();
+            let span = options.hold_back;
             tracing::warn!(
                 "{what} keeps failing, so other nodes go first for {span:?}; see --give-way-after"
             );
@@ -224,7 +225,8 @@ impl Term<'_> {
         let mut moves: Streak = Streak::new(Rule::LASTING);
         let mut last = None;
         while let Some(found) = self.unless_ended(self.await_dependencies()).await {
-            let (began, has_moved) = (clock::now(), Cell::new(false));
+            let began = clock::now();
+            let has_moved = Cell::new(false);
             match Box::pin(self.run(&line, self.await_move(&found, &has_moved))).await {
                 Ok(ended) => last = Some(ended),
                 Err(failure) => self.end(End::Failed(failure)),
@@ -243,9 +245,16 @@ impl Term<'_> {
             let failed = last.filter(|ended| self.has_failed(*ended));
             let failure = failed.map(|it| format!("the command has ended ({it})"));
             // Failed job runs are already reported in the job's record.
-            failure.iter().filter(|_| !self.unit.options.is_job()).for_each(|it| self.report_failure(it));
+            if let Some(failure) = &failure
+                && !self.unit.options.is_job()
+            {
+                self.report_failure(failure);
+            }
             let gives_way = failure.is_some_and(|reason| self.count_failure(reason));
-            let Some(ended) = last.filter(|_| self.end.borrow().is_none()) else { break };
+            let Some(ended) = last else { break };
+            if self.end.borrow().is_some() {
+                break;
+            }
             match ended.reason {
                 Reason::Deadline => self.end(End::Lost(LossReason::Expired)),
                 Reason::Itself | Reason::Abandoned if self.unit.options.restarts() && gives_way => {
@@ -335,7 +344,8 @@ impl Term<'_> {
             self.unless_ended(restart).await;
             has_finished.send_replace(true);
         };
-        let (guard, control) = (&self.unit.daemon.guard, self.unit.control);
+        let guard = &self.unit.daemon.guard;
+        let control = self.unit.control;
         let start = if self.partition.is_some() { Start::one_of_many(line) } else { Start::main(line) };
         let mut start = start?.with(&self.unit.options.setup);
         // On a terminal the user sees the errors anyway, and the command may need the terminal.

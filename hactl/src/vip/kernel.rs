@@ -90,7 +90,8 @@ impl Kernel {
 
     /// Whether `vip` is the primary address of a subnet in which the host also has an address.
     pub(super) fn displaces_host(&self, vip: &Vip) -> io::Result<bool> {
-        let (index, mut all) = (index(&vip.interface)?, self.list(AddressFamily::Inet)?);
+        let index = index(&vip.interface)?;
+        let mut all = self.list(AddressFamily::Inet)?;
         all.retain(|it| {
             (it.header.index, it.header.prefix_len) == (index, vip.prefix)
                 && ip_of(it).is_some_and(|ip| network(ip, vip.prefix) == network(vip.ip, vip.prefix))
@@ -157,7 +158,8 @@ impl Kernel {
         request.serialize(&mut bytes);
         rustix::io::retry_on_intr(|| rustix::io::write(&self.0, &bytes))?;
 
-        let (mut buffer, mut listed) = (vec![0; 32 * 1024], Vec::new());
+        let mut buffer = vec![0; 32 * 1024];
+        let mut listed = Vec::new();
         loop {
             let length = rustix::io::retry_on_intr(|| rustix::io::read(&self.0, &mut buffer[..]))?;
             let mut rest = &buffer[..length];

@@ -34,7 +34,7 @@ impl Link {
 
     /// `None` for a link without neighbours, such as a tunnel.
     pub(super) fn address(&self) -> Option<LinkAddr> {
-        self.address.filter(|_| !self.flags.contains(InterfaceFlags::IFF_NOARP))
+        if self.flags.contains(InterfaceFlags::IFF_NOARP) { None } else { self.address }
     }
 }
 

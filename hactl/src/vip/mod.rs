@@ -152,7 +152,8 @@ impl Address {
 
     /// Keeps `is_usable` true while the link is up, or has been down for less than `patience`.
     pub(crate) async fn follow_link(&self, patience: Duration, is_usable: impl Fn(bool)) {
-        let (interface, mut has_link) = (&self.vip.interface, *self.has_link.borrow());
+        let interface = &self.vip.interface;
+        let mut has_link = *self.has_link.borrow();
         let returns = || until(&self.has_link, |has_link| *has_link);
         loop {
             if !has_link {
@@ -228,15 +229,21 @@ impl Address {
 
     /// Extends the lifetime, restores the address when it is missing, and announces it.
     async fn keep_set(&self, supervision: &Supervision) -> Failure {
-        let (mut set_until, mut announced, mut next_announcement) = (None, 0, clock::never());
+        let mut set_until = None;
+        let mut announced = 0;
+        let mut next_announcement = clock::never();
         loop {
             let until = supervision.reserved_until().min(self.recorded_until());
             let link_is_back = self.link_is_back.take();
             match self.set(until, until != set_until || link_is_back) {
-                Ok(true) => (announced, next_announcement) = (0, clock::now()),
+                Ok(true) => {
+                    announced = 0;
+                    next_announcement = clock::now();
+                }
                 Ok(false) if link_is_back && *self.is_set.borrow() => {
                     tracing::info!("{} is announced again", self.vip);
-                    (announced, next_announcement) = (0, clock::now());
+                    announced = 0;
+                    next_announcement = clock::now();
                 }
                 Ok(false) => {}
                 // A missing interface counts as a dead link. It may be recreated.
@@ -261,7 +268,8 @@ impl Address {
     /// Keeps the address on this host until `until` at the latest. Returns true if it was absent.
     fn set(&self, until: Option<Instant>, has_moved: bool) -> std::io::Result<bool> {
         let seconds = until.map_or(0, lifetime);
-        let Some(until) = until.filter(|_| seconds > 0) else {
+        let usable_until = if seconds > 0 { until } else { None };
+        let Some(until) = usable_until else {
             // The kernel's lifetime excludes the time that the machine was suspended.
             if has_moved || until.is_none_or(|until| clock::now() + KERNEL_LATENESS >= until) {
                 if until.is_some() && *self.is_set.borrow() {

@@ -134,11 +134,9 @@ impl Recorder {
             }
             before = Some(entry.stamp().clone());
         }
-        let (Some(until), Some(fence), Some(grant)) =
-            (supervision.reserved_until(), supervision.fence(), supervision.grants.first())
-        else {
-            return Ok(None);
-        };
+        let Some(until) = supervision.reserved_until() else { return Ok(None) };
+        let Some(fence) = supervision.fence() else { return Ok(None) };
+        let Some(grant) = supervision.grants.first() else { return Ok(None) };
         let lifetime_ms = until.saturating_since(clock::now()).as_millis().try_into().unwrap_or(u64::MAX);
         let record = Record { node: self.node.clone(), token: grant.token(), lifetime_ms };
         let value = serde_json::to_vec(&record).unwrap_or_default();

@@ -50,7 +50,8 @@ enum Passed {
 
 pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> {
     let mut findings: Findings = options.vip.iter().map(|vip| ("address", can_be_set(vip))).collect();
-    let (as_json, mut kept) = (settings.flags.json, Vec::new());
+    let as_json = settings.flags.json;
+    let mut kept = Vec::new();
     let wanted = settings.ttl();
     let is_verified = check_rights(&settings, &mut findings).await;
     match connect(&mut settings).await {
@@ -85,7 +86,8 @@ pub(super) async fn run(mut settings: Settings, options: Options) -> Result<()> 
 
 /// Connects with [`OWN_TTL`], if that does no harm and the servers allow it.
 async fn connect(settings: &mut Settings) -> std::result::Result<Coordinator, ha::Error> {
-    let (wanted, role) = (settings.ttl(), Role::passing("hactl"));
+    let wanted = settings.ttl();
+    let role = Role::passing("hactl");
     if forgets_ttls(settings) && wanted < OWN_TTL {
         settings.config.ttl = Some(OWN_TTL);
         match settings.connect(&role).await {
@@ -129,7 +131,8 @@ fn forgets_ttls(settings: &Settings) -> bool {
 
 /// Prints the findings, and returns the first failure. An unmet promise is not a failure.
 fn report(findings: Findings, promises: &[Promise], as_json: bool) -> Result<()> {
-    let (mut table, mut objects) = (Table::new(&["CHECK", "RESULT", "FINDING"]), Vec::new());
+    let mut table = Table::new(&["CHECK", "RESULT", "FINDING"]);
+    let mut objects = Vec::new();
     for (check, finding) in &findings {
         let (result, text) = match finding {
             Ok(Passed::Fine(text)) => ("ok", text.clone()),
@@ -163,7 +166,8 @@ fn has_one_reader() -> bool {
 
 fn advise(error: ha::Error, scheme: Option<Scheme>) -> Failure {
     let has_sentinels = matches!(scheme, Some(Scheme::RedisSentinel | Scheme::RedissSentinel));
-    let (kind, is_full) = (error.kind(), error.is_store_full());
+    let kind = error.kind();
+    let is_full = error.is_store_full();
     let failure = Failure::from(error);
     let advice = match failure.cause {
         Cause::Unreachable if !is_full => {
@@ -185,7 +189,8 @@ fn advise(error: ha::Error, scheme: Option<Scheme>) -> Failure {
 }
 
 async fn examine(operator: &Operator, options: &Options, ttl: Duration, findings: &mut Findings) {
-    let (node, capabilities) = (&operator.node, operator.node.capabilities());
+    let node = &operator.node;
+    let capabilities = operator.node.capabilities();
     let reach = if capabilities.scope == Scope::Hosts { "several machines" } else { "this machine only" };
     let store = format!("{}, namespace {:?}, for {reach}", capabilities.backend, node.namespace());
     findings.push(("store", Ok(Passed::Fine(store))));
@@ -255,7 +260,8 @@ async fn guarantees(operator: &Operator, is_verified: Option<bool>) -> Vec<Promi
 
 /// Reports how long the store withholds grants, which only a refused grant reveals.
 async fn wait_for_grants(operator: &Operator) -> String {
-    let (store, runtime) = (operator.node.store(), operator.node.runtime());
+    let store = operator.node.store();
+    let runtime = operator.node.runtime();
     let refusal = async {
         let key = store.collection(bench::COLLECTION)?.key(operator.node.node())?;
         store.commit(Txn::new().absent(key).granting()).await

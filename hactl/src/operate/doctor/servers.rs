@@ -55,8 +55,8 @@ pub(super) async fn redundancy(operator: &Operator) -> Option<Passed> {
 async fn single_point_of_failure(
     operator: &Operator,
 ) -> Option<std::result::Result<Option<String>, ha::Error>> {
-    let ((_, url), runtime) =
-        (operator.settings.config.clone().into_builder().ok()?, operator.node.runtime());
+    let (_, url) = operator.settings.config.clone().into_builder().ok()?;
+    let runtime = operator.node.runtime();
     #[cfg(feature = "etcd")]
     if let Ok(config) = ha_backend_etcd::EtcdConfig::from_url(&url) {
         return Some(ha_backend_etcd::EtcdBackend::new(config).single_point_of_failure(runtime).await);

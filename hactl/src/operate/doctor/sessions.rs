@@ -22,7 +22,8 @@ const TAKEOVER_ADVICE: &str = "the successor of a crashed process has to wait fo
 
 pub(super) async fn examine(operator: &Operator) -> Findings {
     let findings = async {
-        let (trial, (done, findings)) = (Trial::new(operator)?, oneshot::channel());
+        let trial = Trial::new(operator)?;
+        let (done, findings) = oneshot::channel();
         // A session has to be used on the runtime of its request.
         operator.node.runtime().spawn("doctor", Box::pin(async move { drop(done.send(trial.run().await)) }));
         findings.await.map_err(Failure::own("try a session"))?

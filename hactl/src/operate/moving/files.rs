@@ -73,7 +73,7 @@ impl Destination {
             return Ok(None);
         }
         check_export(open(whole)?).map(Some).map_err(|error| {
-            let (name, reason) = (whole.display(), error.reason());
+            let name = whole.display(); let reason = error.reason();
             Failure::usage(format_args!(
                 "cannot replace {name}, which is no whole export: {reason}; move the file away, or name another"
             ))
@@ -138,7 +138,8 @@ fn lock(file: &File, path: &Path) -> std::result::Result<(), TryLockError> {
 }
 
 fn is_same_file(one: io::Result<Metadata>, other: io::Result<Metadata>) -> bool {
-    let (Ok(one), Ok(other)) = (one, other) else { return false };
+    let Ok(one) = one else { return false };
+    let Ok(other) = other else { return false };
     one.dev() == other.dev() && one.ino() == other.ino()
 }
 

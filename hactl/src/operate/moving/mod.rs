@@ -179,9 +179,10 @@ impl Move {
         let mut config = ha::Config::default();
         config.url = Some(url);
         config.password_file.clone_from(&self.to_password_file);
-        let password = std::env::var("HA_TO_PASSWORD").ok().filter(|_| self.to_password_file.is_none());
+        let password =
+            if self.to_password_file.is_none() { std::env::var("HA_TO_PASSWORD").ok() } else { None };
         let config = config
-            .with_variables(|name| Ok(password.clone().filter(|_| name == "HA_PASSWORD")))
+            .with_variables(|name| Ok(if name == "HA_PASSWORD" { password.clone() } else { None }))
             .map_err(|error| Failure::usage(format_args!("cannot use HA_TO_PASSWORD: {}", error.reason())))?;
         endpoint(config).map_err(|failure| failure.at("--to"))
     }
@@ -240,7 +241,9 @@ fn log_progress() -> impl Fn(&Progress) + Send + Sync {
 
 fn show(as_json: bool, verb: &str, summary: &Summary) -> Result<()> {
     let verb = if summary.was_done { "this is done already; an earlier command copied" } else { verb };
-    let (entries, items, kib) = (summary.entries, summary.items, summary.bytes.div_ceil(1_024));
+    let entries = summary.entries;
+    let items = summary.items;
+    let kib = summary.bytes.div_ceil(1_024);
     let mut lines = vec![format!("{verb} {kib} KiB; entries: {entries}, items among them: {items}")];
     lines.extend(summary.last_token.map(|token| format!("tokens continue above {token}")));
     let pause = summary.pause_ms.map(|millis| millis.div_ceil(1_000).max(1));

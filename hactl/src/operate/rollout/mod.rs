@@ -203,7 +203,8 @@ impl Publishing {
 
     /// The pace is inherited, so that a forgotten flag does not take all nodes down at once.
     fn version_after(&self, operator: &Operator, record: &Record) -> Version {
-        let (runtime, asked) = (operator.node.runtime(), self.one_at_a_time.then_some(Pace(Some(1))));
+        let runtime = operator.node.runtime();
+        let asked = self.one_at_a_time.then_some(Pace(Some(1)));
         Version {
             number: record.number() + 1,
             mark: format!("{:016x}", runtime.random()),
@@ -254,7 +255,8 @@ async fn stop(operator: &Operator, name: &str) -> Result<()> {
 async fn delete(operator: &Operator, name: &str) -> Result<()> {
     let rollout = operator.rollout(name)?;
     loop {
-        let (mut snapshot, mut txn) = (rollout.read().await?, Txn::new());
+        let mut snapshot = rollout.read().await?;
+        let mut txn = Txn::new();
         snapshot.situation.record.latest().ok_or_else(|| rollout.unpublished())?;
         if let Some(node) = snapshot.situation.live_nodes().next() {
             let message = format!("{node:?} follows roll-out {name:?}; stop all its nodes first");

@@ -59,14 +59,15 @@ impl<'a> Report<'a> {
 pub(super) async fn status(operator: &Operator, name: &str) -> Result<()> {
     let rollout = operator.rollout(name)?;
     let situation = rollout.read().await?.situation;
-    let (report, versions) = (Report::new(name, &situation), &situation.record.versions);
+    let report = Report::new(name, &situation);
+    let versions = &situation.record.versions;
     if versions.is_empty() && report.nodes.is_empty() {
         return Err(rollout.unpublished());
     }
     let mut table = Table::new(&["VERSION", "PUBLISHED", "BY", "PACE", "COMPLETE", "NOTE"]);
     for it in versions.iter().rev() {
-        let (time, complete) =
-            (output::time(it.time / 1_000 * 1_000), if it.is_complete { "yes" } else { "no" });
+        let time = output::time(it.time / 1_000 * 1_000);
+        let complete = if it.is_complete { "yes" } else { "no" };
         table.row(&[&it.number, &time, &it.by, &pace(it), &complete, &or_none(it.note.as_ref())]);
     }
     let summary =
@@ -88,8 +89,8 @@ pub(super) async fn list(operator: &Operator) -> Result<()> {
     let published = records.as_object().into_iter().flatten().map(|(name, _)| name.as_str());
     let names: BTreeSet<&str> =
         groups.iter().filter_map(|it| it.strip_prefix(GROUP_PREFIX)).chain(published).collect();
-    let (mut reports, mut table) =
-        (Vec::new(), Table::new(&["ROLL-OUT", "VERSION", "STATE", "NODES", "REASON"]));
+    let mut reports = Vec::new();
+    let mut table = Table::new(&["ROLL-OUT", "VERSION", "STATE", "NODES", "REASON"]);
     for name in names {
         let report = Report::new(name, &operator.rollout(name)?.read().await?.situation);
         if report.version > 0 || !report.nodes.is_empty() {

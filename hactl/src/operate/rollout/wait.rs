@@ -73,10 +73,18 @@ impl Goal {
         rollout: &Rollout<'_>,
         version: &Version,
     ) -> Result<()> {
-        let (situation, seen, told) = Default::default();
-        let mut wait = Wait { goal: self, name: rollout.name, version, situation, seen, told };
-        let (end, mut report) = (wait.run(rollout).await?, Report::new(rollout.name, &wait.situation));
-        (report.version, report.nodes) = (version.number, wait.standings());
+        let mut wait = Wait {
+            goal: self,
+            name: rollout.name,
+            version,
+            situation: Situation::default(),
+            seen: BTreeSet::new(),
+            told: BTreeSet::new(),
+        };
+        let end = wait.run(rollout).await?;
+        let mut report = Report::new(rollout.name, &wait.situation);
+        report.version = version.number;
+        report.nodes = wait.standings();
         let shown = report.show_outcome(operator, end.word());
         wait.result(end).and(shown)
     }
@@ -84,7 +92,8 @@ impl Goal {
 
 impl Wait<'_> {
     async fn run(&mut self, rollout: &Rollout<'_>) -> Result<End> {
-        let (deadline, mut alarm) = (clock::now() + self.goal.timeout, rollout.watch()?);
+        let deadline = clock::now() + self.goal.timeout;
+        let mut alarm = rollout.watch()?;
         loop {
             let (missing, pause) = match rollout.read().await {
                 Ok(snapshot) => {
@@ -123,12 +132,13 @@ impl Wait<'_> {
         }
         // The nodes that have already started may still form a quorum.
         let has_hope = self.goal.quorum.is_some() && self.situation.has_running_turns();
-        self.situation.stop().filter(|_| !has_hope).map(End::Stopped)
+        if has_hope { None } else { self.situation.stop().map(End::Stopped) }
     }
 
     /// Whether the store has lost the version through a deletion or a rollback.
     fn is_lost(&self) -> bool {
-        let (record, own) = (&self.situation.record, self.version);
+        let record = &self.situation.record;
+        let own = self.version;
         record.number() < own.number
             || record.versions.iter().any(|it| it.number == own.number && it.mark != own.mark)
     }
@@ -136,7 +146,8 @@ impl Wait<'_> {
     /// Why the goal is not reached.
     fn missing(&self) -> Option<String> {
         let Goal { quorum, min, expect, .. } = self.goal;
-        let (situation, needed) = (&self.situation, quorum.unwrap_or(*min));
+        let situation = &self.situation;
+        let needed = quorum.unwrap_or(*min);
         let arrived = situation.active_nodes().filter(|node| self.has_it(node)).count();
         let is_expected = |node: &str| expect.iter().any(|machine| is_of(node, machine));
         let is_needed = |it: &Standing| {

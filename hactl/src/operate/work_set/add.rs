@@ -98,7 +98,8 @@ fn header(text: &str) -> std::result::Result<(String, String), String> {
 
 impl Add {
     pub(super) async fn run(&self, operator: &Operator) -> Result<()> {
-        let (work, (sender, lines)) = (self.set.open(operator)?, mpsc::channel(PAGE));
+        let work = self.set.open(operator)?;
+        let (sender, lines) = mpsc::channel(PAGE);
         if let Some(id) = &self.id {
             let line =
                 Line { id: Text(id.clone()), key: None, payload: self.payload()?, headers: Headers::new() };
@@ -116,7 +117,8 @@ impl Add {
     }
 
     async fn add_all(&self, operator: &Operator, work: &WorkSet<JsonText>, mut lines: Lines) -> Result<()> {
-        let (new, known) = (Cell::new(0), Cell::new(0));
+        let new = Cell::new(0);
+        let known = Cell::new(0);
         // A page takes several commits, and an error does not say how many of them were applied.
         let in_doubt = Cell::new(0);
         let note_doubt = |failure: &Failure, count| {
@@ -143,7 +145,8 @@ impl Add {
             }
         };
         self.report(steps, done).await?;
-        let (new, known) = (new.get(), known.get());
+        let new = new.get();
+        let known = known.get();
         operator.show(json!({ "new": new, "known": known }), format_args!("{new} new, {known} known"))
     }
 

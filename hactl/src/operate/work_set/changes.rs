@@ -58,7 +58,9 @@ impl Items {
         change: impl AsyncFn(&str) -> Result<Found>,
     ) -> Result<()> {
         warn_if_absent(&operator.settings, &operator.node, &self.set.set).await;
-        let (count, mut unchanged, mut complaints) = (Cell::new(0), Vec::new(), Vec::new());
+        let count = Cell::new(0);
+        let mut unchanged = Vec::new();
+        let mut complaints = Vec::new();
         let steps = async {
             for id in &self.ids {
                 let (state, complaint) = match change(id).await? {

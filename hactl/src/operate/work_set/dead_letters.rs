@@ -50,15 +50,16 @@ pub(crate) struct List {
 impl List {
     pub(super) async fn run(&self, operator: &Operator) -> Result<()> {
         self.set.find(operator).await?;
-        let (inspect, filter) = (operator.node.inspect(), self.filter.build());
+        let inspect = operator.node.inspect();
+        let filter = self.filter.build();
         let read = inspect.dead_letters(&self.set.set, &filter, None, self.limit as usize);
         let DeadLetters { matching, items, next, .. } =
             operator.at_length(read, Cause::Unreachable).await?.found;
         let mut table = Table::new(&["ID", "DIED", "ATTEMPTS", "WORKER", "REASON"]);
         for item in &items {
             let died = item.ended.map(|time| output::time(time.as_millis()));
-            let (worker, reason) =
-                (item.history.first().map(worker), item.reason.as_deref().map(without_colours));
+            let worker = item.history.first().map(worker);
+            let reason = item.reason.as_deref().map(without_colours);
             table.row(&[&item.id, &or_none(died), &item.attempts, &or_none(worker), &or_none(reason)]);
         }
         let more = if next.is_some() { "; raise --limit for more" } else { "" };
@@ -71,7 +72,8 @@ impl List {
 pub(super) fn attempts(history: &[PastAttempt]) -> Table {
     let mut table = Table::new(&["ATTEMPT", "ENDED", "WORKER", "END", "REASON"]);
     for it in history {
-        let (time, end) = (output::time(it.time.as_millis()), output::word(&it.end));
+        let time = output::time(it.time.as_millis());
+        let end = output::word(&it.end);
         table.row(&[&it.number, &time, &worker(it), &end, &without_colours(&it.reason)]);
     }
     table
@@ -124,7 +126,8 @@ impl Removal {
 impl Choice {
     pub(super) async fn run(&self, operator: &Operator, redrives: bool) -> Result<()> {
         warn_if_absent(&operator.settings, &operator.node, &self.set.set).await;
-        let (work, filter) = (self.set.open(operator)?, self.filter.build());
+        let work = self.set.open(operator)?;
+        let filter = self.filter.build();
         let change = async {
             let ids = self.ids.iter().map(String::as_str);
             let count = |changed: Vec<bool>| changed.into_iter().map(u64::from).sum();

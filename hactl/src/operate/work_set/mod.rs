@@ -163,8 +163,8 @@ impl Set {
 
     async fn stats(&self, operator: &Operator) -> Result<()> {
         let found = self.find(operator).await?;
-        let (counts, mut table) =
-            (&found.counts, Table::new(&["READY", "CLAIMED", "DONE", "DEAD", "PAUSED"]));
+        let counts = &found.counts;
+        let mut table = Table::new(&["READY", "CLAIMED", "DONE", "DEAD", "PAUSED"]);
         table.row(&[&counts.ready, &counts.claimed, &counts.done, &counts.dead, &found.paused]);
         let mut object = output::json(counts);
         object["paused"] = found.paused.into();
@@ -178,7 +178,8 @@ impl Set {
         state: Option<ItemState>,
         mut visit: impl AsyncFnMut(Vec<ItemInfo>) -> Result<()>,
     ) -> Result<()> {
-        let (inspect, mut after) = (operator.node.inspect(), None);
+        let inspect = operator.node.inspect();
+        let mut after = None;
         loop {
             let page =
                 operator.settings.read(inspect.items(&self.set, state, after.as_deref(), PAGE)).await?.found;
@@ -213,8 +214,8 @@ impl Set {
                     operator.show(output::json(&item), "")?;
                     continue;
                 }
-                let (worker, due) =
-                    (item.worker.and_then(|it| it.node), item.due.map(|it| output::time(it.as_millis())));
+                let worker = item.worker.and_then(|it| it.node);
+                let due = item.due.map(|it| output::time(it.as_millis()));
                 let state =
                     if item.kept { "kept".into() } else { format!("{:?}", item.state).to_lowercase() };
                 let reason = item.reason.as_deref().map(without_colours);
@@ -234,7 +235,8 @@ impl Set {
         let Some(seen) = operator.settings.read(self.open(operator)?.get(id)).await? else {
             return Err(self.lacks(operator, id).await);
         };
-        let (status, payload) = (seen.status(), seen.payload()?);
+        let status = seen.status();
+        let payload = seen.payload()?;
         let is_ahead =
             |due: &Timestamp| Duration::from_millis(due.as_millis()) > operator.node.runtime().wall_clock();
         let due = seen.due().filter(|due| status == Status::Ready && is_ahead(due));
@@ -261,8 +263,8 @@ impl Set {
             fields.insert("history".into(), json_text::of(&output::json(&history)));
             return print_json(&fields);
         }
-        let (mut table, gone) =
-            (Table::new(&["FIELD", "VALUE"]), format!("(not kept once an item is {state})"));
+        let mut table = Table::new(&["FIELD", "VALUE"]);
+        let gone = format!("(not kept once an item is {state})");
         for (field, value) in fields {
             let is_forgotten = field == "payload" && payload.is_none();
             table.row(&[&field, &if is_forgotten { gone.as_str() } else { value.get() }]);
@@ -277,11 +279,13 @@ impl Set {
 
     async fn wait(&self, operator: &Operator, timeout: Option<Duration>) -> Result<()> {
         self.find(operator).await?;
-        let (work, timeout) = (self.open(operator)?, timeout.unwrap_or(Duration::MAX));
+        let work = self.open(operator)?;
+        let timeout = timeout.unwrap_or(Duration::MAX);
         let Ok(counts) = tokio::time::timeout(timeout, work.wait_drained()).await else {
             let left = operator.settings.read(work.stats()).await?;
             let why = hindrance(&self.find(operator).await?).map(|it| format!("; {it}"));
-            let (left, why) = (left.ready + left.claimed, why.unwrap_or_default());
+            let left = left.ready + left.claimed;
+            let why = why.unwrap_or_default();
             return Err(Failure::new(Cause::No, format_args!("items left after {timeout:?}: {left}{why}")));
         };
         let counts = counts?;
@@ -293,14 +297,16 @@ impl Set {
     }
 
     async fn wait_for(&self, operator: &Operator, id: &str, timeout: Option<Duration>) -> Result<()> {
-        let (work, timeout) = (self.open(operator)?, timeout.unwrap_or(Duration::MAX));
+        let work = self.open(operator)?;
+        let timeout = timeout.unwrap_or(Duration::MAX);
         let status = match tokio::time::timeout(timeout, work.wait_for(id)).await {
             Ok(ended) => ended?,
             // A short timeout can expire before the first response.
             Err(_elapsed) => operator.settings.read(work.get(id)).await?.map(|seen| seen.status()),
         };
         let Some(status) = status else { return Err(self.lacks(operator, id).await) };
-        let (state, result) = (state_of(&status), result_of(&status)?);
+        let state = state_of(&status);
+        let result = result_of(&status)?;
         let reason = if let Status::Dead(reason) = &status { Some(reason) } else { None };
         if operator.settings.flags.json {
             let mut fields =

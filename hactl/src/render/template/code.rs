@@ -67,7 +67,8 @@ impl Code {
 
     /// The source with the checks inserted.
     pub(super) fn checked(&self) -> String {
-        let (mut checked, mut copied) = (String::new(), 0);
+        let mut checked = String::new();
+        let mut copied = 0;
         for (offset, insertion) in &self.insertions {
             checked.extend([&self.text[copied..*offset], insertion]);
             copied = *offset;

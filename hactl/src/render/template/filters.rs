@@ -194,7 +194,8 @@ fn int(
         minijinja::filters::int(state, it, default.clone(), base, named.clone()).map_err(no_number(value))
     };
     let given = trimmed(state, value)?;
-    let (number, text) = (convert(&given)?, given.to_string());
+    let number = convert(&given)?;
+    let text = given.to_string();
     let is_made_up = |float: f64| {
         (float.is_nan() || float.abs() >= 2_f64.powi(127)) && number == Value::from(float as i128)
     };
@@ -242,7 +243,10 @@ fn compile<'a>(
     state.consume_fuel((pattern.len() as u64 + 1).saturating_mul(text.len() as u64 + 16) / 16)?;
     let regex =
         builder.build().map_err(|error| invalid(format!("cannot use the pattern {pattern:?}: {error}")))?;
-    let subject = text.strip_suffix('\n').filter(|_| !regex.is_match(text)).unwrap_or(text);
+    let subject = match text.strip_suffix('\n') {
+        Some(line) if !regex.is_match(text) => line,
+        _ => text,
+    };
     Ok((regex, subject))
 }
 
@@ -251,7 +255,8 @@ fn regex_replace(state: &State<'_, '_>, text: String, arguments: Rest<ValueOrKwa
     let (pattern, replacement, named): (&str, Option<String>, Kwargs) = from_args(&arguments)?;
     let count = named.get::<Option<usize>>("count")?.filter(|count| *count > 0).unwrap_or(usize::MAX);
     let (regex, subject) = compile(state, pattern, &text, &named)?;
-    let (mut replaced, mut copied) = (String::new(), 0);
+    let mut replaced = String::new();
+    let mut copied = 0;
     for groups in regex.captures_iter(subject).take(count) {
         let found = groups.get(0).map_or(copied..copied, |found| found.range());
         let expanded = expand(&regex, &groups, replacement.as_deref().unwrap_or_default())?;
@@ -287,7 +292,8 @@ fn regex_findall(state: &State<'_, '_>, text: String, pattern: &str, named: Kwar
 
 /// Expands `\1` and `\g<name>`, as Python does.
 fn expand(regex: &Regex, groups: &Captures<'_>, replacement: &str) -> Result<String> {
-    let (mut expanded, mut rest) = (String::new(), replacement);
+    let mut expanded = String::new();
+    let mut rest = replacement;
     while let Some((before, escape)) = rest.split_once('\\') {
         let digits = escape.bytes().take(2).take_while(u8::is_ascii_digit).count();
         let numbered = (digits > 0).then(|| escape.split_at(digits));

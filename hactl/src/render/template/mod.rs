@@ -75,7 +75,8 @@ impl Template {
     fn new(file: Seen, code: Code, machine: &str) -> Result<Self> {
         let name = file.path.file_name().unwrap_or_default().display().to_string();
         let folder = file.path.parent().unwrap_or(Path::new("")).to_owned();
-        let (text, checked) = (code.text.clone(), code.checked());
+        let text = code.text.clone();
+        let checked = code.checked();
         let files = Arc::new(Files { folder, by_name: Mutex::new([(name.clone(), (file, code))].into()) });
         let functions = Functions::default();
         let environment = environment(machine, &functions, Arc::clone(&files));
@@ -97,7 +98,8 @@ impl Template {
         // A macro is declared only after its own body, and a name can be set in a branch.
         unknown.retain(|name| ["macro", "set"].iter().all(|word| !text.contains(&format!("{word} {name}"))));
         let Some(name) = unknown.first() else { return Ok(()) };
-        let (path, advice) = (self.files.folder.join(&self.name), filters::spelling(name).unwrap_or(KNOWN));
+        let path = self.files.folder.join(&self.name);
+        let advice = filters::spelling(name).unwrap_or(KNOWN);
         Err(Failure::usage(format_args!("{}: `{name}` is undefined; {advice}", path.display())))
     }
 
@@ -125,8 +127,11 @@ impl Template {
         {
             error = inner;
         }
-        let (name, line, kind) = (error.name().unwrap_or(&self.name), error.line().unwrap_or(1), kind(error));
-        let (path, files) = (self.files.folder.join(name), self.files.lock());
+        let name = error.name().unwrap_or(&self.name);
+        let line = error.line().unwrap_or(1);
+        let kind = kind(error);
+        let path = self.files.folder.join(name);
+        let files = self.files.lock();
         // The engine's message for a missing operand would mention the inserted check.
         let detail = error.detail().filter(|detail| !detail.contains(code::OPERAND));
         let detail = detail.map(|detail| format!(": {detail}")).unwrap_or_default();
