@@ -74,7 +74,8 @@ impl Guard {
         runtime: &dyn Runtime,
         due: impl Future<Output = Interruption> + Send + 'static,
     ) -> Self {
-        let (grant, Ok(interrupter)) = (self.grant.clone(), self.interrupter()) else { return self };
+        let Ok(interrupter) = self.interrupter() else { return self };
+        let grant = self.grant.clone();
         let watch = async move {
             tokio::select! {
                 biased;
@@ -96,7 +97,8 @@ impl Guard {
 
     /// Waits for a loss or an interruption.
     fn ended(&self) -> Result<impl Future<Output = ()> + use<>> {
-        let (grant, interrupter) = (self.grant.clone(), self.interrupter()?);
+        let grant = self.grant.clone();
+        let interrupter = self.interrupter()?;
         Ok(async move {
             let mut cause = interrupter.0.subscribe();
             tokio::select! {
@@ -179,7 +181,8 @@ impl Guard {
     }
 
     fn lost_or_stopping(&self, node: &Node) -> Result<Operation> {
-        let (ended, stopping) = (self.ended()?, node.get()?.shutting_down());
+        let ended = self.ended()?;
+        let stopping = node.get()?.shutting_down();
         Ok(Operation::of(async move {
             tokio::select! {
                 () = ended => Ok(true),
@@ -301,7 +304,9 @@ impl Guard {
 
     /// Completes a claim, and answers whether that was applied. After an error it is still held.
     fn complete(&self, result: String, next: Vec<NewItem>) -> Result<Operation> {
-        let (claim, result, next) = (self.claim()?, json(result)?, NewItem::parse_all(next)?);
+        let claim = self.claim()?;
+        let result = json(result)?;
+        let next = NewItem::parse_all(next)?;
         Ok(Operation::of(async move { Ok(claim.complete_and_add(&result, next).await?.is_applied()) }))
     }
 

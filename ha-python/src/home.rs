@@ -23,12 +23,15 @@ impl<T> Home<T> {
     }
 
     pub(crate) fn get(&self) -> Result<&T> {
-        self.value.as_ref().filter(|_| !self.process.is_forked()).ok_or_else(|| {
-            Error::new(ErrorKind::Closed, "use the connection")
-                .because("this process was forked after it was opened; connect again in the child")
-                .with_source(Forked)
-                .into()
-        })
+        if let Some(value) = &self.value
+            && !self.process.is_forked()
+        {
+            return Ok(value);
+        }
+        Err(Error::new(ErrorKind::Closed, "use the connection")
+            .because("this process was forked after it was opened; connect again in the child")
+            .with_source(Forked)
+            .into())
     }
 }
 

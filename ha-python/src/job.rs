@@ -89,7 +89,8 @@ impl Timed {
             json!({ "due": run.due(), "previous": run.previous(), "requested_by": run.requested_by() });
         let guard = Guard::new(run.grant(), Held::Run(Box::new(run))).with(facts);
         let Some(limit) = self.deadline else { return guard };
-        let (runtime, end) = (Arc::clone(&self.runtime), self.runtime.now() + limit);
+        let runtime = Arc::clone(&self.runtime);
+        let end = self.runtime.now() + limit;
         guard.interrupted_by(&*self.runtime, async move {
             runtime.sleep_until(end).await;
             Interruption::Overdue(limit)

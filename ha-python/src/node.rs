@@ -53,7 +53,8 @@ impl Settings {
         config.crash_detection = self.crash_detection.unwrap_or(config.crash_detection);
         config.capabilities.extend(self.capabilities);
         if self.has_password_function || self.password.is_some() || self.password_file.is_some() {
-            (config.password, config.password_file) = (self.password.map(Secret::new), self.password_file);
+            config.password = self.password.map(Secret::new);
+            config.password_file = self.password_file;
         }
         if let Some(scope) = self.require {
             config.require =
@@ -67,7 +68,8 @@ impl Settings {
 #[pyfunction]
 pub(crate) fn connect(settings: Settings) -> Result<(Operation, Option<Operation>)> {
     let (source, requests) = settings.has_password_function.then(password::source).unzip();
-    let (is_observer, heartbeat) = (settings.observer, settings.heartbeat.map(Heartbeat::new).transpose()?);
+    let is_observer = settings.observer;
+    let heartbeat = settings.heartbeat.map(Heartbeat::new).transpose()?;
     let (builder, url) = settings.config()?.into_builder()?;
     // Signals belong to the interpreter, whose forks have to die by SIGTERM.
     let builder = builder.own_signals();

@@ -46,7 +46,8 @@ impl Inspect {
 
     /// What is known of one thing, or `None`.
     fn report(&self, kind: &str, name: String) -> Result<Operation> {
-        let (inspector, kind) = (self.0.get()?.clone(), variant("kind", kind, Kind::ALL)?);
+        let inspector = self.0.get()?.clone();
+        let kind = variant("kind", kind, Kind::ALL)?;
         Ok(Operation::of(async move { Ok(Data::of(inspector.report(kind, &name).await?.found)) }))
     }
 
@@ -65,7 +66,8 @@ impl Inspect {
         after: Option<String>,
         limit: usize,
     ) -> Result<Operation> {
-        let (inspector, filter) = (self.0.get()?.clone(), filter.build());
+        let inspector = self.0.get()?.clone();
+        let filter = filter.build();
         Ok(Operation::of(async move {
             Ok(Data::of(inspector.dead_letters(&name, &filter, after.as_deref(), limit).await?.found))
         }))
@@ -115,7 +117,8 @@ impl Steer {
     }
 
     fn let_go(&self, kind: &str, name: String, token: u64) -> Result<Operation> {
-        let (steering, kind) = (self.0.get()?.clone(), variant("kind", kind, Kind::ALL)?);
+        let steering = self.0.get()?.clone();
+        let kind = variant("kind", kind, Kind::ALL)?;
         Ok(Operation::of(async move { steering.let_go(kind, &name, Token::from(token)).await.map(Data::of) }))
     }
 
@@ -131,7 +134,8 @@ impl Steer {
 
     /// Gives one of the commands that take only a name.
     fn command(&self, command: &str, name: String) -> Result<Operation> {
-        let (steering, command) = (self.0.get()?.clone(), variant("command", command, Command::ALL)?);
+        let steering = self.0.get()?.clone();
+        let command = variant("command", command, Command::ALL)?;
         Ok(Operation::of(async move {
             let answer = match command {
                 Command::Drain => steering.drain(&name).await,

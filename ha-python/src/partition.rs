@@ -68,8 +68,8 @@ impl Partitions {
     }
 
     fn join(&self, profile: Profile) -> Result<Operation> {
-        let (partitions, drain) =
-            (self.partitions.get()?.clone().profile(profile.into()), self.drain.get()?.clone());
+        let partitions = self.partitions.get()?.clone().profile(profile.into());
+        let drain = self.drain.get()?.clone();
         Ok(Operation::of(async move {
             let ownership = Arc::new(Mutex::new(Some(partitions.join().await?)));
             Ok(Ownership { ownership: Home::new(ownership), drain: Home::new(drain) })
@@ -134,7 +134,8 @@ impl Partitions {
     }
 
     fn route(&self, key: &[u8]) -> Result<Operation> {
-        let (partitions, key) = (self.partitions.get()?.clone(), key.to_vec());
+        let partitions = self.partitions.get()?.clone();
+        let key = key.to_vec();
         Ok(Operation::of(async move { Ok(Data::of(partitions.route(&key).await?)) }))
     }
 
@@ -163,7 +164,8 @@ pub(crate) struct Ownership {
 impl Ownership {
     /// A guard for each partition that this node gets.
     fn assigned(&self) -> Result<Operation> {
-        let (ownership, drain) = (Arc::clone(self.ownership.get()?), self.drain.get()?.clone());
+        let ownership = Arc::clone(self.ownership.get()?);
+        let drain = self.drain.get()?.clone();
         let assigned = stream::poll_fn(move |cx| {
             lock(&ownership).as_mut().map_or(Poll::Ready(None), |ownership| ownership.poll_next_unpin(cx))
         });
@@ -206,7 +208,8 @@ struct Drain {
 
 impl Drain {
     fn guard(&self, owned: OwnedPartition) -> Guard {
-        let (partition, Self { runtime, time }) = (owned.partition(), self.clone());
+        let partition = owned.partition();
+        let Self { runtime, time } = self.clone();
         let guard =
             Guard::new(owned.grant(), Held::Partition(owned)).with(json!([partition.id(), partition.name()]));
         guard.interrupted_by(&*self.runtime, async move {

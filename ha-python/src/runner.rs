@@ -149,10 +149,12 @@ impl Runner {
         set: WorkSet<Json>,
         concurrency: usize,
     ) -> PyResult<Self> {
-        let ((sender, receiver), (stop, stopped)) = (mpsc::unbounded_channel(), oneshot::channel());
+        let (sender, receiver) = mpsc::unbounded_channel();
+        let (stop, stopped) = oneshot::channel();
         let (lost, mut losses) = mpsc::channel(1);
         let queue = Arc::new(Queue { receiver: Mutex::new(receiver), emptied: Notify::new() });
-        let (paced, timers) = (Arc::clone(&queue), Arc::clone(runtime));
+        let paced = Arc::clone(&queue);
+        let timers = Arc::clone(runtime);
         let capacity = Arc::<Capacity>::default();
         let handler =
             ToPython { queue: sender.clone(), capacity: Arc::clone(&capacity), losses: lost.clone() };
@@ -234,7 +236,8 @@ async fn wait_for(ending: oneshot::Receiver<Ending>, mut report: LossReport) -> 
 
 fn for_python(queued: Queued) -> Result<(Guard, Facts, Outcome), ha::Error> {
     let (it, busy) = queued?;
-    let (id, payload) = (it.id().to_owned(), it.item().get().to_owned());
+    let id = it.id().to_owned();
+    let payload = it.item().get().to_owned();
     let facts = Facts(
         id,
         it.key().map(str::to_owned),

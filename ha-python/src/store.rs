@@ -64,7 +64,8 @@ fn news(event: WatchEvent) -> Option<(bool, Vec<Entry>, Vec<String>)> {
             Some((true, entries.into_iter().map(Entry::from).collect(), Vec::new()))
         }
         WatchEvent::Changed { changes, .. } => {
-            let (mut written, mut deleted) = (Vec::new(), Vec::new());
+            let mut written = Vec::new();
+            let mut deleted = Vec::new();
             for change in changes {
                 match change {
                     Change::Put(entry) => written.push(entry.into()),
@@ -146,10 +147,12 @@ impl Transaction {
     fn commit(&self, node: &Node, fence: Option<&str>, is_restorable: bool) -> Result<Operation> {
         let store = node.get()?.store();
         let store = if is_restorable { store.restorable() } else { store };
-        let (mut txn, mut fenced) = (lock(&self.0).clone(), Txn::new());
+        let mut txn = lock(&self.0).clone();
+        let mut fenced = Txn::new();
         if let Some(text) = fence {
             let fence: Fence = text.parse()?;
-            (txn, fenced) = (fence.guard(txn), fence.guard(fenced));
+            txn = fence.guard(txn);
+            fenced = fence.guard(fenced);
         }
         Ok(Operation::of(async move {
             let Outcome::Conflict(conflict) = store.commit(txn).await? else { return Ok(None) };

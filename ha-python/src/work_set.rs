@@ -111,7 +111,8 @@ impl WorkSet {
 
     /// Answers for each item whether it is new.
     fn add(&self, items: Vec<NewItem>) -> Result<Operation> {
-        let (set, items) = (self.0.get()?.clone(), NewItem::parse_all(items)?);
+        let set = self.0.get()?.clone();
+        let items = NewItem::parse_all(items)?;
         Ok(Operation::of(async move {
             Ok(Vec::from_iter(set.add_all(items).await?.iter().map(|added| added.is_new())))
         }))
@@ -153,7 +154,8 @@ impl WorkSet {
     }
 
     fn replace(&self, item: NewItem) -> Result<Operation> {
-        let (set, item) = (self.0.get()?.clone(), item.parse()?);
+        let set = self.0.get()?.clone();
+        let item = item.parse()?;
         Ok(Operation::of(async move { Ok(set.replace(item).await?.is_applied()) }))
     }
 
@@ -201,7 +203,8 @@ impl WorkSet {
     }
 
     fn set_rate_limit(&self, rate: Option<&str>) -> Result<Operation> {
-        let (set, rate) = (self.0.get()?.clone(), rate.map(str::parse).transpose()?);
+        let set = self.0.get()?.clone();
+        let rate = rate.map(str::parse).transpose()?;
         Ok(Operation::of(async move { set.set_rate_limit(rate).await }))
     }
 
@@ -296,7 +299,8 @@ pub(crate) struct Facts(
 );
 
 fn for_python(claim: Claim<Json>) -> (Guard, Facts) {
-    let (id, payload) = (claim.id().to_owned(), claim.item().get().to_owned());
+    let id = claim.id().to_owned();
+    let payload = claim.item().get().to_owned();
     let key = claim.key().map(str::to_owned);
     let facts =
         Facts(id, key, payload, claim.headers(), claim.attempt(), claim.failures(), claim.abandonments());
