@@ -259,7 +259,8 @@ impl<'a> Opener<'a> {
     /// Each attempt has an id of its own, so the late effect of an earlier one cannot be mistaken
     /// for it. The lease of a failed attempt owns nothing, and is revoked in the background.
     async fn attempt(&self, client: Client, ttl: Duration) -> Result<Arc<SessionInner>, OpenError> {
-        let (lease, label) = (self.new_id(), session_record(&self.request.node, ttl));
+        let lease = self.new_id();
+        let label = session_record(&self.request.node, ttl);
         let member = client.endpoints.pick(client.now());
         let seconds = i64::try_from(ttl.as_secs() + u64::from(ttl.subsec_nanos() > 0)).unwrap_or(i64::MAX);
         let granting = client.attempt(&member, Lane::Requests, client.timeout(), |connection| async move {
@@ -330,7 +331,8 @@ async fn write_record(session: &SessionInner, grant: GrantedLease) -> Result<(),
         Step::Put { key: session.record.clone(), value: session.label.clone(), lease: Lease::Of(lease) };
     let mut request = TxnRequest { when: vec![absent], then: vec![put], otherwise: Vec::new() };
     if grant.has_witness {
-        let (client, lease) = (&session.client, witness::partner(lease));
+        let client = &session.client;
+        let lease = witness::partner(lease);
         let seconds = i64::try_from(grant.ttl.as_secs()).unwrap_or(0) + witness::OUTLIVES_BY;
         let member = client.endpoints.pick(client.now());
         client
@@ -515,7 +517,8 @@ fn check_later(session: &Arc<SessionInner>, silent: Vec<Endpoint>) {
 async fn ask_until_answered(session: Weak<SessionInner>, mut silent: Vec<Endpoint>) {
     let mut backoff = Backoff::patient();
     while let Some(session) = session.upgrade().filter(|session| !session.is_over()) {
-        let (runtime, patience) = (Arc::clone(session.runtime()), session.client.timeout());
+        let runtime = Arc::clone(session.runtime());
+        let patience = session.client.timeout();
         let clusters = ask_hosts(silent.iter().cloned(), patience).await;
         let ours = session.client.rollback.known().cluster;
         let of_ours = clusters.get(&ours).map_or(&[][..], Vec::as_slice);
@@ -553,7 +556,8 @@ async fn ask_hosts(hosts: impl Iterator<Item = Endpoint>, patience: Duration) ->
 async fn ask_host(host: Endpoint, until: Instant) -> Vec<(u64, Responder)> {
     let addresses = host.addresses(until - Instant::now()).await;
     let ask_one = |address: SocketAddr| {
-        let (at, host) = (host.at(address), host.address.clone());
+        let at = host.at(address);
+        let host = host.address.clone();
         async move {
             let cluster = async { Connection::open(&at, 0)?.cluster().await };
             let cluster = timeout_at(until, cluster).await.ok()?.ok()?;

@@ -82,7 +82,8 @@ async fn request_batch(
 /// Gain: 1.1 times the rate of 64 locks at once, in `cargo xtask bench peers etcd many`.
 fn nest(requests: Vec<TxnRequest>, record: &[u8]) -> TxnRequest {
     let read_record = Step::Read(Read::revisions(record.to_vec()));
-    let (mut when, mut then) = (Vec::new(), Vec::new());
+    let mut when = Vec::new();
+    let mut then = Vec::new();
     for mut request in requests {
         // The first condition of a commit compares the epoch.
         when.extend(request.when.drain(..1));

@@ -22,7 +22,8 @@ impl SessionInner {
     pub(crate) async fn read_clock(&self) -> Result<ClockReading, Failure> {
         let client = &self.client;
         retry_read(&self.context, || async {
-            let (baseline, member) = (client.rollback.known(), client.endpoints.pick(client.now()));
+            let baseline = client.rollback.known();
+            let member = client.endpoints.pick(client.now());
             let asking = client.attempt(&member, Lane::Requests, client.timeout(), |connection| async move {
                 ask(&connection, self.record.clone()).await
             });

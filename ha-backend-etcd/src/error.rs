@@ -65,7 +65,8 @@ impl Failure {
         if std::error::Error::source(&status).is_some() {
             return status.into();
         }
-        let (code, message) = (status.code(), status.message());
+        let code = status.code();
+        let message = status.message();
         let known =
             TEXTS.iter().map(|(_, text, _)| *text).find(|text| !text.is_empty() && message.contains(text));
         let said = known.map_or_else(|| format!("status {code:?}"), str::to_owned);
@@ -176,12 +177,14 @@ impl From<Status> for Failure {
 /// Why connecting failed, if it did. Nothing was sent then.
 fn connect_error(status: &Status) -> Option<String> {
     let mut next = std::error::Error::source(status);
-    let (mut is_it, mut cause) = (false, None);
+    let mut is_it = false;
+    let mut cause = None;
     while let Some(error) = next {
         is_it |= error.is::<tonic::ConnectError>();
-        (next, cause) = (error.source(), Some(error));
+        next = error.source();
+        cause = Some(error);
     }
-    cause.filter(|_| is_it).map(ToString::to_string)
+    if is_it { cause.map(ToString::to_string) } else { None }
 }
 
 /// Shortens a server's text, and removes line breaks and what a terminal would obey.

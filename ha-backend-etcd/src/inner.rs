@@ -233,7 +233,10 @@ impl SessionInner {
     pub(crate) fn latest_of(&self, key: &[u8]) -> Option<(u64, Kv)> {
         let seen = self.seen().revision;
         let latest = lock(&self.latest);
-        let kv = latest.1.iter().find(|kv| kv.key == key).filter(|_| latest.0 >= seen)?;
+        if latest.0 < seen {
+            return None;
+        }
+        let kv = latest.1.iter().find(|kv| kv.key == key)?;
         Some((latest.0, kv.clone()))
     }
 

@@ -107,7 +107,9 @@ impl Layout {
         more: bool,
     ) -> (Vec<Name>, Option<Vec<u8>>) {
         let start = self.start_of(page).len();
-        let (mut names, mut next, mut last) = (Vec::new(), Vec::new(), None);
+        let mut names = Vec::new();
+        let mut next = Vec::new();
+        let mut last = None;
         for rest in keys.into_iter().filter_map(|key| key.get(start..)) {
             let Some(length) = rest.iter().position(|byte| *byte == b'/') else {
                 // Another program wrote this key.
@@ -260,7 +262,8 @@ pub(crate) fn session_text(lease: i64) -> String {
 pub(crate) fn entry(key: Key, kv: &Kv) -> Entry {
     let stored = unseal(&kv.value);
     let detail = Detail { naming: stored.naming, lease: kv.lease };
-    let (created, modified) = (Revision::new(kv.created), Revision::new(kv.modified));
+    let created = Revision::new(kv.created);
+    let modified = Revision::new(kv.modified);
     let owner = if kv.lease == 0 { None } else { SessionId::parse(&session_text(kv.lease)).ok() };
     Entry::new(Stamp::new(key, created, modified, detail.encode()), stored.value, owner)
 }

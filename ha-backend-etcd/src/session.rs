@@ -125,7 +125,8 @@ impl SessionInner {
         let grant = self.require_lease(RENEW)?;
         let _renewing = Renewing::begin(self, grant.ttl)?;
         let (answers, mut answered) = mpsc::unbounded_channel();
-        let (mut asked, mut open) = (0, 0);
+        let mut asked = 0;
+        let mut open = 0;
         let mut busy: Option<Contacted> = None;
         loop {
             if asked <= self.client.endpoints.len() {
@@ -187,7 +188,8 @@ impl SessionInner {
             }
         };
         let (number, connection) = member.connection(Lane::Renewals)?;
-        let (session, asked) = (Arc::clone(self), Arc::clone(&member));
+        let session = Arc::clone(self);
+        let asked = Arc::clone(&member);
         self.context.spawn("etcd-renew", async move {
             let began = session.client.now();
             let answer = within(

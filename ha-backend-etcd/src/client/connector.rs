@@ -64,7 +64,8 @@ impl Service<Uri> for Connector {
     fn call(&mut self, uri: Uri) -> Self::Future {
         let host = uri.host().unwrap_or_default().to_owned();
         let connecting = self.tcp.call(uri);
-        let (tls, timeout) = (self.tls.clone(), self.timeout);
+        let tls = self.tls.clone();
+        let timeout = self.timeout;
         Box::pin(async move {
             let tcp = connecting.await?.into_inner();
             let bytes: Box<dyn ByteStream> = match tls {

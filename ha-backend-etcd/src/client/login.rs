@@ -70,7 +70,9 @@ enum LoginStep {
 
 impl State {
     fn new(now: Instant) -> Self {
-        let (token, asked, refused) = (None, Vec::new(), None);
+        let token = None;
+        let asked = Vec::new();
+        let refused = None;
         Self { count: 0, token, unanswered: None, asked, next: now, patience: PATIENCE_FIRST, refused }
     }
 

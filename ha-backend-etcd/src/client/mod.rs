@@ -141,7 +141,8 @@ impl Client {
     /// Sends a transaction once. An answer that does not continue the history leaves the outcome
     /// unknown.
     pub(crate) async fn txn(&self, request: TxnRequest) -> Result<TxnAnswer, Failure> {
-        let (baseline, writes) = (self.rollback.known(), request.writes());
+        let baseline = self.rollback.known();
+        let writes = request.writes();
         let (member, answer) = self.txn_unverified(request).await?;
         self.verify(&member, baseline.baseline_of(writes.are_in(&answer)), answer.header)?;
         Ok(answer)

@@ -102,7 +102,10 @@ impl WatchTable {
                 }
             }
             WatchCommand::Drop(id) => {
-                if let (Some(watch), Some(orders)) = (self.watches.remove(&id), orders) {
+                let removed = self.watches.remove(&id);
+                if let Some(watch) = removed
+                    && let Some(orders) = orders
+                {
                     self.drop_watch(&watch, orders);
                 }
             }
@@ -319,7 +322,8 @@ impl WatchTable {
     fn read(&mut self, reading: Reading) {
         let Reading { id, number, revision, kvs } = reading;
         let Some(watch) = self.watches.get_mut(&id) else { return };
-        let (is_live, is_latest) = (watch.target.is_live(), watch.reading == number);
+        let is_live = watch.target.is_live();
+        let is_latest = watch.reading == number;
         // The latest reading of a live watch began after the server had made the watch.
         watch.unsynced.take_if(|unsynced| is_live && is_latest && unsynced.revision == revision);
         // A complete view takes news from any reading.
@@ -431,7 +435,8 @@ impl WatchTable {
 impl Watch {
     fn push(&self, session: &SessionInner, update: Update) {
         session.show(update.revision());
-        let (revision, lineage) = (Revision::new(update.revision()), session.lineage());
+        let revision = Revision::new(update.revision());
+        let lineage = session.lineage();
         self.buffer.update(|buffer| match update {
             Update::Snapshot(entries, _) => buffer.snapshot(entries.into_values(), revision, lineage),
             Update::Changed(changes, _) => {
@@ -518,7 +523,8 @@ fn fetch<F>(
 ) where
     F: Future<Output = Result<Option<Fetched>, Failure>> + Send,
 {
-    let (session, results) = (Arc::clone(session), results.clone());
+    let session = Arc::clone(session);
+    let results = results.clone();
     let spawner = Arc::clone(&session);
     spawner.context.spawn(task, async move {
         let mut backoff = Backoff::patient();
@@ -545,7 +551,8 @@ async fn read_all(session: &Arc<SessionInner>, range: &KeyRange) -> Result<Optio
     let read = Read { range: range.clone(), limit, ..Read::default() };
     // For one entry, a state that the session has seen is enough. The watch reports later changes.
     let Some((header, mut found)) = session.read_living(read, is_one).await? else { return Ok(None) };
-    let (revision, mut kvs) = (header.revision, Vec::new());
+    let revision = header.revision;
+    let mut kvs = Vec::new();
     loop {
         let next = found.kvs.last().map(|last| [&last.key[..], &[0]].concat());
         kvs.append(&mut found.kvs);
