@@ -103,7 +103,8 @@ impl PostgresBackend {
     }
 
     async fn open(&self, request: &SessionRequest) -> Result<SessionInner, Error> {
-        let (runtime, namespace) = (&request.runtime, self.namespace(request));
+        let runtime = &request.runtime;
+        let namespace = self.namespace(request);
         let give_up = runtime.now() + Duration::from_secs(5).max(self.servers.config.timeout * 2);
         let mut backoff = Backoff::urgent();
         loop {

@@ -116,8 +116,10 @@ async fn send_batch(session: Arc<SessionInner>, batch: Vec<Part>) -> Vec<Reply> 
 
 /// Returns one reply for each of the `parts`.
 async fn send_call(session: &SessionInner, turn: Turn<'_>, parts: &[Part], fences: Fences) -> Vec<Reply> {
-    let (call, epoch) = (session.call(COMMIT, "commit_batch"), session.context.epoch());
-    let (generation, is_open) = (call.known.generation(), session.context.end().reason().is_none());
+    let call = session.call(COMMIT, "commit_batch");
+    let epoch = session.context.epoch();
+    let generation = call.known.generation();
+    let is_open = session.context.end().reason().is_none();
     let is_current = |part: &Part| is_open && (part.epoch, part.generation) == (epoch, generation);
     let requests: Vec<&Request> =
         parts.iter().filter(|part| is_current(part)).map(|part| &*part.request).collect();
@@ -145,7 +147,8 @@ async fn decide(
     epoch: u64,
     requests: &[&Request],
 ) -> Result<Vec<Verdict>, Error> {
-    let (rounds, generation) = (Round::all_of(requests), call.known.generation());
+    let rounds = Round::all_of(requests);
+    let generation = call.known.generation();
     if !requests.iter().any(|request| request.may_write()) {
         call.operation = CHECK;
     }

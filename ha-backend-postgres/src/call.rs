@@ -34,8 +34,16 @@ impl Call {
         known: RollbackState,
         timeout: Duration,
     ) -> Self {
-        let (names, arguments, work_sets) = Default::default();
-        Self { operation, procedure, names, arguments, known, writes: false, work_sets, timeout }
+        Self {
+            operation,
+            procedure,
+            names: Vec::new(),
+            arguments: Vec::new(),
+            known,
+            writes: false,
+            work_sets: Vec::new(),
+            timeout,
+        }
     }
 
     /// Adds the argument `name`.

@@ -130,9 +130,16 @@ struct Target<'a> {
 
 impl Servers {
     pub(crate) fn new(config: PostgresConfig) -> Self {
-        let (resolver, search, primaries, schema, restore, has_warned, has_used_passfile) =
-            Default::default();
-        Self { config, resolver, search, primaries, schema, restore, has_warned, has_used_passfile }
+        Self {
+            config,
+            resolver: Resolver::default(),
+            search: Search::default(),
+            primaries: Primaries::default(),
+            schema: OnceLock::default(),
+            restore: Restore::default(),
+            has_warned: AtomicBool::default(),
+            has_used_passfile: AtomicBool::default(),
+        }
     }
 
     /// Whether a refused login may only mean that the password and the server are changed one after
@@ -203,7 +210,9 @@ impl Dialer {
 
     /// Connects to the primary.
     pub(crate) async fn dial(&self, operation: &'static str) -> Result<Connection, Error> {
-        let (mut writable, mut demoted, mut failures) = (Vec::new(), Vec::new(), Vec::new());
+        let mut writable = Vec::new();
+        let mut demoted = Vec::new();
+        let mut failures = Vec::new();
         for found in self.ask_servers(operation).await? {
             match found {
                 Ok(Found::Writable(connection)) => writable.push(*connection),
@@ -238,7 +247,8 @@ impl Dialer {
                 .because("the user of this process has no name; name the role in the url, or in PGUSER")
         })?;
         let password = self.password(operation).await?;
-        let (mut questions, mut answers) = (Vec::new(), Vec::new());
+        let mut questions = Vec::new();
+        let mut answers = Vec::new();
         let resolved = join_all(endpoints.iter().map(|endpoint| self.addresses(operation, endpoint))).await;
         for (endpoint, addresses) in endpoints.iter().zip(resolved) {
             let target = Target { operation, endpoint, address: None, user, password: password.as_ref() };
@@ -279,7 +289,8 @@ impl Dialer {
     }
 
     fn ask<'a>(&'a self, target: Target<'a>) -> Question<'a, Result<Found, Error>> {
-        let (Target { operation, endpoint, user, .. }, timeout) = (target, self.config().connect_timeout);
+        let Target { operation, endpoint, user, .. } = target;
+        let timeout = self.config().connect_timeout;
         let answer = async move {
             let look_up = || passfile::password(&self.config().login, user, endpoint);
             let of_passfile = target.password.is_none().then(look_up).flatten();
@@ -299,21 +310,21 @@ impl Dialer {
                              current_setting('primary_slot_name', true) as slot, \
                              extract(epoch from pg_postmaster_start_time())::text as started, \
                              inet_client_addr(), inet_client_port(), inet_server_addr(), inet_server_port()";
-        let (Target { operation, endpoint, .. }, mut connection) = (target, self.log_in(target).await?);
+        let Target { operation, endpoint, .. } = target;
+        let mut connection = self.log_in(target).await?;
         let check = format!("{ON_PRIMARY} {CHECK}");
         let check = connection.client.query_typed_one(&check, &[]);
         let row = check.await.map_err(|error| translate(operation, endpoint, error))?;
-        let (Ok(is_read_only), Ok(version)) =
-            (row.try_get::<_, bool>("is_read_only"), row.try_get::<_, i32>("version"))
-        else {
-            return Err(malformed(operation, "it has no version"));
-        };
+        let no_version = || malformed(operation, "it has no version");
+        let Ok(is_read_only) = row.try_get::<_, bool>("is_read_only") else { return Err(no_version()) };
+        let Ok(version) = row.try_get::<_, i32>("version") else { return Err(no_version()) };
         if version < VERSION_MIN {
             let reason = format!("it is PostgreSQL {}; upgrade it to 15 or later", version / 10_000);
             return Err(at(endpoint, ErrorKind::Incompatible, operation).because(reason));
         }
         let end = |ip: &str, port: &str| {
-            let (ip, port) = (row.try_get::<_, IpAddr>(ip).ok()?, row.try_get::<_, i32>(port).ok()?);
+            let ip = row.try_get::<_, IpAddr>(ip).ok()?;
+            let port = row.try_get::<_, i32>(port).ok()?;
             Some(SocketAddr::new(ip.to_canonical(), port.try_into().ok()?))
         };
         let own_end = end("inet_server_addr", "inet_server_port");
@@ -447,7 +458,8 @@ impl Dialer {
 
     /// It has no settings but those of the URL, because a pooler refuses them.
     fn startup(&self, target: Target<'_>) -> tokio_postgres::Config {
-        let (login, mut startup) = (&self.config().login, tokio_postgres::Config::new());
+        let login = &self.config().login;
+        let mut startup = tokio_postgres::Config::new();
         startup.ssl_mode(Offer::Disable).channel_binding(login.channel_binding).user(target.user);
         startup.application_name(login.application.as_deref().unwrap_or("ha-toolkit"));
         target.password.iter().for_each(|password| _ = startup.password(&password.bytes));
@@ -462,7 +474,8 @@ impl Dialer {
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let ((client, mut stream), signals) = (made, Arc::new(Signals::default()));
+        let (client, mut stream) = made;
+        let signals = Arc::new(Signals::default());
         let heard = Arc::clone(&signals);
         let task = async move {
             let read = async {

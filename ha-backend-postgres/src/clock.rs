@@ -27,9 +27,9 @@ async fn attempt(session: &SessionInner) -> Result<ClockReading, Error> {
     let row = turn.connection().answer(OPERATION, session.config().timeout, query).await?;
     turn.pass();
     let micros = |column: usize| u64::try_from(row.try_get::<_, i64>(column).ok()?).ok();
-    let (Some(started), Some(now)) = (micros(0), micros(1)) else {
-        return Err(malformed(OPERATION, "it has no times"));
-    };
+    let no_times = || malformed(OPERATION, "it has no times");
+    let started = micros(0).ok_or_else(no_times)?;
+    let now = micros(1).ok_or_else(no_times)?;
     Ok(ClockReading::new(
         started.to_be_bytes().to_vec(),
         Duration::from_micros(now),

@@ -101,7 +101,8 @@ impl PostgresConfig {
     /// `InvalidInput` for another scheme, for an unknown or malformed option, and for one that asks
     /// for a security check which this client lacks.
     pub fn from_url(url: &StoreUrl) -> Result<Self, Error> {
-        let (variable, user) = (|name: &str| std::env::var_os(name), || whoami::username().ok());
+        let variable = |name: &str| std::env::var_os(name);
+        let user = || whoami::username().ok();
         Self::new(url, &Environment { variable: &variable, home: std::env::home_dir(), user })
     }
 
@@ -111,7 +112,8 @@ impl PostgresConfig {
                 .on(url)
                 .because("it does not name PostgreSQL; write it like postgres://user@host/database"));
         }
-        let (mut libpq, home) = (Parameters::new(url, environment)?, environment.home.as_deref());
+        let mut libpq = Parameters::new(url, environment)?;
+        let home = environment.home.as_deref();
         // `Parameters` has refused the unknown ones.
         let options = UrlOptions::new(url, &url.options().map(|(key, _)| key).collect::<Vec<_>>())?;
         // The store needs a primary in any case, and the client has no GSSAPI.
@@ -221,7 +223,8 @@ fn endpoints(libpq: &Parameters<'_>) -> Result<Vec<Endpoint>, Error> {
     let mut endpoints = Vec::new();
     for ((host, address), port) in hosts.into_iter().zip(addresses).zip(ports.into_iter().cycle()) {
         // SQLAlchemy writes `host=name:port`.
-        let with_port = host.split_once(':').filter(|_| !host.starts_with('/') && !is_address(host));
+        let is_name = !host.starts_with('/') && !is_address(host);
+        let with_port = if is_name { host.split_once(':') } else { None };
         let (host, port) =
             with_port.and_then(|(host, port)| Some((host, port.parse().ok()?))).unwrap_or((host, port));
         // An empty item of a list is the default.

@@ -40,7 +40,8 @@ pub struct Examination {
 }
 
 pub(crate) async fn primary(dialer: &Dialer) -> Result<Examination, Error> {
-    let (config, connection) = (dialer.config(), dialer.dial(EXAMINE).await?);
+    let config = dialer.config();
+    let connection = dialer.dial(EXAMINE).await?;
     let located = schema::locate(&connection, config, EXAMINE).await?;
     let needs_upgrade =
         schema::formats(&connection, &located, EXAMINE).await?.map(|it| schema::is_outdated(&it));
@@ -53,7 +54,8 @@ pub(crate) async fn primary(dialer: &Dialer) -> Result<Examination, Error> {
     let query = format!("{ON_PRIMARY} {REPLICATION}");
     let asking = connection.client.query_typed_one(&query, &[]);
     let row = connection.answer(EXAMINE, config.timeout, asking).await?;
-    let (has_network, mode) = (config.endpoints.iter().any(Endpoint::is_tcp), config.tls.mode);
+    let has_network = config.endpoints.iter().any(Endpoint::is_tcp);
+    let mode = config.tls.mode;
     let requires_tls = has_network && mode >= SslMode::Require;
     let unreadable = |error| malformed(EXAMINE, &error).with_source(error);
     let (names, standbys): (&str, i64) =

@@ -186,7 +186,7 @@ pub(crate) struct LowerBounds {
 impl LowerBounds {
     /// The page for `scan`, in a call that is sent in `generation`.
     pub(crate) fn page<'a>(&self, tag: i64, scan: &'a Scan, generation: u64) -> PageRow<'a> {
-        let bound = self.places.get(&scan.place).filter(|_| self.generation == generation);
+        let bound = if self.generation == generation { self.places.get(&scan.place) } else { None };
         scan.row(tag, bound.copied().unwrap_or(0))
     }
 

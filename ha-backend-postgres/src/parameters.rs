@@ -126,8 +126,8 @@ struct Value {
 
 impl<'a> Parameters<'a> {
     pub(crate) fn new(url: &'a StoreUrl, environment: &Environment<'_>) -> Result<Self, Error> {
-        let (values, ignored, variables) = Default::default();
-        let mut all = Self { url, values, password: None, ignored, variables };
+        let mut all =
+            Self { url, values: BTreeMap::new(), password: None, ignored: Vec::new(), variables: Vec::new() };
         for (key, value) in url.options().filter(|(key, _)| !OWN.contains(key)) {
             all.add(key, value.as_bytes(), format!("option \"{key:.40}\""))?;
         }
@@ -208,11 +208,16 @@ impl<'a> Parameters<'a> {
 
     /// The options `host`, `port` and `dbname` replace the parts of the URL that mean the same.
     fn add_parts_of_url(&mut self) -> Result<(), Error> {
-        let (url, join) = (self.url, |parts: Vec<String>| parts.join(","));
+        let url = self.url;
+        let join = |parts: Vec<String>| parts.join(",");
         let hosts = join(url.hosts().iter().map(|host| host.name().to_owned()).collect());
         // As in libpq, `PGPORT` counts for one host, but not for a list.
         let has_port = url.hosts().len() > 1 || url.hosts().iter().any(|host| host.port().is_some());
-        let ports = join(url.addresses().filter(|_| has_port).map(|(_, port)| port.to_string()).collect());
+        let ports = if has_port {
+            join(url.addresses().map(|(_, port)| port.to_string()).collect())
+        } else {
+            String::new()
+        };
         let parts = [
             ("host", hosts.as_str()),
             ("port", ports.as_str()),

@@ -15,7 +15,8 @@ pub(crate) fn password(login: &Login, user: &str, endpoint: &Endpoint) -> Option
     let path = login.passfile.as_deref()?;
     let bytes = read(path)?;
     let (Endpoint::Tcp { host, port, .. } | Endpoint::Socket { folder: host, port }) = endpoint;
-    let (port, database) = (port.to_string(), login.database.as_deref().unwrap_or(user));
+    let port = port.to_string();
+    let database = login.database.as_deref().unwrap_or(user);
     let of_hosts = |hosts: &[&str]| find(&bytes, [hosts, &[&port], &[database], &[user]]);
     // `localhost` also stands for the default socket. That depends on the build of libpq, so it is
     // the second choice for any other.
@@ -64,7 +65,8 @@ fn find(bytes: &[u8], wanted: [&[&str]; 4]) -> Option<(usize, Vec<u8>)> {
 
 /// Splits at the first colon that no backslash escapes.
 fn field(line: &[u8]) -> (Vec<u8>, Option<&[u8]>) {
-    let (mut field, mut bytes) = (Vec::new(), line.iter());
+    let mut field = Vec::new();
+    let mut bytes = line.iter();
     while let Some(byte) = bytes.next() {
         match byte {
             b':' => return (field, Some(bytes.as_slice())),

@@ -103,7 +103,8 @@ impl Pool {
     /// Adds a connection to the idle ones. The login continues if the caller is served otherwise,
     /// or a busy session would never get its second connection.
     async fn open_another(&self, operation: &'static str) -> Result<(), Error> {
-        let (dialer, idle) = (Arc::clone(&self.dialer), Arc::downgrade(&self.idle));
+        let dialer = Arc::clone(&self.dialer);
+        let idle = Arc::downgrade(&self.idle);
         let (report, outcome) = oneshot::channel();
         let task = async move {
             let opened = dialer.dial(operation).await;

@@ -41,7 +41,8 @@ impl Listings {
         if reads.reads().is_empty() {
             return Ok(Vec::new());
         }
-        let (request, sender) = (Request::new(&session.places, reads)?, Arc::clone(session));
+        let request = Request::new(&session.places, reads)?;
+        let sender = Arc::clone(session);
         let send_batch = move |requests| send_batch(Arc::clone(&sender), requests);
         let pages = self.0.send(&session.context, request, Vec::new(), send_batch).await;
         pages.unwrap_or_else(|| Err(unavailable("the session has stopped sending")))
@@ -96,7 +97,8 @@ pub(crate) async fn collections(
     page: &CollectionPage,
 ) -> Result<CollectionNames, Error> {
     const OPERATION: &str = "list collections";
-    let (places, limit) = (&session.places, page.limit());
+    let places = &session.places;
+    let limit = page.limit();
     let prefix = places.place(page.prefix());
     let start =
         page.cursor().map_or(prefix.clone(), |cursor| places.behind(page.prefix(), cursor.as_bytes()));
@@ -107,7 +109,9 @@ pub(crate) async fn collections(
     let Answer { status, lineage, body: mut names } = session.context.retry(OPERATION, attempt).await?;
     let has_more = names.len() > limit;
     names.truncate(limit);
-    let next =
-        names.last().filter(|_| has_more).map(|last| Cursor::new(last.as_str().to_owned())).transpose()?;
+    let next = match names.last() {
+        Some(last) if has_more => Some(Cursor::new(last.as_str().to_owned())?),
+        _ => None,
+    };
     Ok(CollectionNames::new(names, next, status.revision, lineage))
 }

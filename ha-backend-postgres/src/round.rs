@@ -30,7 +30,9 @@ pub(crate) enum Verdict {
 impl<'a> Round<'a> {
     /// Cuts a batch into rounds, and keeps its order.
     pub(crate) fn all_of(requests: &'a [&'a Request]) -> Vec<Self> {
-        let (mut rounds, mut first, mut is_written) = (Vec::new(), 0, BTreeMap::new());
+        let mut rounds = Vec::new();
+        let mut first = 0;
+        let mut is_written = BTreeMap::new();
         for (at, request) in requests.iter().enumerate() {
             let writes = request.receipt.is_some();
             let collides = |recipe| is_written.get(recipe).is_some_and(|written| *written || writes);
@@ -86,7 +88,8 @@ impl<'a> Round<'a> {
         bounds: &Mutex<LowerBounds>,
         lineage: Lineage,
     ) -> Result<Vec<Verdict>, Mismatch> {
-        let (outcomes, sent) = (std::mem::take(&mut result.outcomes), self.0.len());
+        let outcomes = std::mem::take(&mut result.outcomes);
+        let sent = self.0.len();
         if outcomes.len() != sent {
             return Err(Mismatch::new(format!("{sent} transactions have {} outcomes", outcomes.len())));
         }

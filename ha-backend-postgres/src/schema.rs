@@ -50,14 +50,16 @@ impl PostgresConfig {
     /// transaction. A process runs it automatically if its role has the privileges.
     #[must_use]
     pub fn upgrade_sql(&self) -> String {
-        let (begin, end) = (include_str!("sql/upgrade_begin.sql"), include_str!("sql/upgrade_end.sql"));
+        let begin = include_str!("sql/upgrade_begin.sql");
+        let end = include_str!("sql/upgrade_end.sql");
         self.unless_store_is_elsewhere() + &self.in_schema(&[begin, ROUTINES, end])
     }
 
     /// The SQL that lets `role` use the installed store without owning it.
     #[must_use]
     pub fn grants_sql(&self, role: &str) -> String {
-        let (schema, role) = (&self.schema, role.replace('"', "\"\""));
+        let schema = &self.schema;
+        let role = role.replace('"', "\"\"");
         let to = format!("schema \"{schema}\" to \"{role}\";\n");
         format!(
             "{}grant usage on {to}grant select, insert, update, delete on all tables in {to}\

@@ -236,7 +236,8 @@ impl SessionInner {
         lane: Lane,
         call: Call,
     ) -> Result<Answer<B>, Error> {
-        let (barrier, operation) = (self.barrier(&call), call.operation);
+        let barrier = self.barrier(&call);
+        let operation = call.operation;
         let is_checked = matches!(barrier, Barrier::Recorded | Barrier::DiskAndRecorded);
         if is_checked && self.primaries().is_replaced(&connection.server) {
             let reason = "another server has taken its place; try again";
@@ -287,10 +288,12 @@ impl SessionInner {
     }
 
     fn caller(&self, call: &Call, barrier: Barrier, lane: Lane) -> Argument {
-        let hold = Some(call.known.longest_ttl()).filter(|ttl| !ttl.is_zero()).unwrap_or(USUAL_TTL);
+        let longest_ttl = call.known.longest_ttl();
+        let hold = if longest_ttl.is_zero() { USUAL_TTL } else { longest_ttl };
+        let has_session = self.context.ttl().is_some() && call.operation != OPEN;
         Argument::new(Caller {
             space: self.places.place(&[]),
-            session: Some(self.number).filter(|_| self.context.ttl().is_some() && call.operation != OPEN),
+            session: has_session.then_some(self.number),
             generation: bigint(call.known.generation()),
             revision: bigint(call.known.revision()),
             hold: bigint(hold.as_micros()),
@@ -374,7 +377,8 @@ impl SessionInner {
         };
         let (status, body, time) = read().map_err(|mismatch| malformed(operation, mismatch))?;
         let hold = Duration::from_micros(status.hold_micros);
-        let (revision, now) = (status.revision.as_u64(), self.context.now());
+        let revision = status.revision.as_u64();
+        let now = self.context.now();
         let lineage = {
             let mut history = lock(&self.namespace.history);
             history.saw_clock(status.generation, hold, Duration::from_micros(time), sent, now);

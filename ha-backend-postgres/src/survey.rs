@@ -175,7 +175,8 @@ impl Survey {
 
 /// Lets the newest primary serve. Returns false if it does so anyway.
 pub(crate) async fn confirm_primary(dialer: &Dialer) -> Result<bool, Error> {
-    let (config, connection) = (dialer.config(), dialer.dial(CONFIRM).await?);
+    let config = dialer.config();
+    let connection = dialer.dial(CONFIRM).await?;
     let schema = schema::ensure(&connection, dialer, CONFIRM).await?;
     let survey = Survey::ask(&connection, config, CONFIRM, &schema, Vec::new()).await?;
     if survey.require_service(&connection, CONFIRM).is_ok() {

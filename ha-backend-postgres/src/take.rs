@@ -42,7 +42,8 @@ impl TakeRequest {
 
     /// The take as that of the transaction with this number in its round.
     pub(crate) fn row(&self, txn: i32) -> TakeRow<'_> {
-        let (wanted, int) = (&self.wanted, |number: usize| i32::try_from(number).unwrap_or(i32::MAX));
+        let wanted = &self.wanted;
+        let int = |number: usize| i32::try_from(number).unwrap_or(i32::MAX);
         TakeRow {
             ready: &self.ready,
             later: &self.later,
@@ -72,7 +73,8 @@ impl TakeRequest {
         let Some((_, collection)) = places.find(|(place, _)| **place == taken.place) else {
             return Err(Mismatch::new("a take has written outside of its work-set"));
         };
-        let (key, value) = (collection.key(taken.name.clone()), taken.value.clone());
+        let key = collection.key(taken.name.clone());
+        let value = taken.value.clone();
         let stamp = Stamp::new(key.clone(), taken.created, taken.modified, Bytes::new());
         match &*taken.kind {
             b"create" => Ok(Operation::Create { key, value, owned: false, naming: Naming::Unique }),

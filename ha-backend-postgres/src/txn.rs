@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use ha_core::backend::{Places, WorkSetPart, take_guards};
-use ha_core::spi::{Operation, Txn};
+use ha_core::spi::{Collection, Operation, Txn};
 use ha_core::{Error, ErrorKind};
 
 use crate::keys::recipe;
@@ -33,28 +33,13 @@ impl Request {
     /// Translates `txn`, as one that has no receipt.
     pub(crate) fn new(places: &Places, txn: Txn) -> Result<Self, Error> {
         let take = txn.choice().map(|take| TakeRequest::new(places, take));
-        let of_take = txn.choice().zip(take.as_ref()).map(|(take, it)| take_guards(take, &it.wanted));
-        let of_take = of_take.unwrap_or_default();
-        let guards = txn.guards().iter().chain(&of_take).map(|guard| Step::of_guard(places, guard));
-        let operations = txn.operations().iter().map(|operation| Step::of_operation(places, operation));
-        let steps: Option<Vec<_>> = guards.chain(operations).collect();
+        let steps = steps_of(places, &txn, take.as_ref()).ok_or_else(unknown_part)?;
         let scans: Option<Vec<_>> = txn.reads().iter().map(|read| Scan::of(places, read)).collect();
-        let (Some(steps), Some(scans)) = (steps, scans) else {
-            return Err(Error::new(ErrorKind::Unsupported, "commit")
-                .because("this release of the backend does not know a part of the transaction; upgrade it"));
-        };
-        let read = txn.reads().iter().map(|read| &read.collection);
-        let read: BTreeSet<_> = read.chain(take.iter().map(|take| &take.wanted.ready)).collect();
-        let adds = |operation: &&Operation| {
-            let collection = operation.key().collection();
-            WorkSetPart::Tails.is(collection)
-                || (WorkSetPart::Items.is(collection) && matches!(operation, Operation::Create { .. }))
-        };
-        let added = txn.operations().iter().filter(adds).map(|operation| operation.key().collection());
-        let work_sets = read.iter().copied().filter(|it| WorkSetPart::is_any(it)).chain(added);
-        let work_sets = BTreeSet::from_iter(work_sets).into_iter().map(|it| recipe(places, it)).collect();
-        let all: BTreeSet<_> = steps.iter().map(|step| step.key.collection()).chain(read).collect();
-        let recipes = all.into_iter().map(|collection| recipe(places, collection)).collect();
+        let scans = scans.ok_or_else(unknown_part)?;
+        let read = collections_read(&txn, take.as_ref());
+        let read_of_work_sets = read.iter().copied().filter(|it| WorkSetPart::is_any(it));
+        let work_sets = recipes_of(places, read_of_work_sets.chain(collections_added_to(&txn)));
+        let recipes = recipes_of(places, steps.iter().map(|step| step.key.collection()).chain(read));
         Ok(Self { txn, receipt: None, steps, scans, take, recipes, work_sets })
     }
 
@@ -71,14 +56,53 @@ impl Request {
     }
 }
 
+/// The guards of `txn` and of its take, then its operations. `None` if one of them is unknown.
+fn steps_of(places: &Places, txn: &Txn, take: Option<&TakeRequest>) -> Option<Vec<Step>> {
+    let of_take = txn.choice().zip(take).map(|(choice, take)| take_guards(choice, &take.wanted));
+    let of_take = of_take.unwrap_or_default();
+    let guards = txn.guards().iter().chain(&of_take).map(|guard| Step::of_guard(places, guard));
+    let operations = txn.operations().iter().map(|operation| Step::of_operation(places, operation));
+    guards.chain(operations).collect()
+}
+
+fn unknown_part() -> Error {
+    Error::new(ErrorKind::Unsupported, "commit")
+        .because("this release of the backend does not know a part of the transaction; upgrade it")
+}
+
+/// The collections that `txn` lists, or from which it takes.
+fn collections_read<'a>(txn: &'a Txn, take: Option<&'a TakeRequest>) -> BTreeSet<&'a Collection> {
+    let listed = txn.reads().iter().map(|read| &read.collection);
+    listed.chain(take.map(|take| &take.wanted.ready)).collect()
+}
+
+/// The collections of work-sets in which `txn` may add items.
+fn collections_added_to(txn: &Txn) -> impl Iterator<Item = &Collection> {
+    let adds = |operation: &&Operation| {
+        let collection = operation.key().collection();
+        WorkSetPart::Tails.is(collection)
+            || (WorkSetPart::Items.is(collection) && matches!(operation, Operation::Create { .. }))
+    };
+    txn.operations().iter().filter(adds).map(|operation| operation.key().collection())
+}
+
+/// The places of the recipes to which `collections` belong.
+fn recipes_of<'a>(places: &Places, collections: impl Iterator<Item = &'a Collection>) -> BTreeSet<Vec<u8>> {
+    let distinct: BTreeSet<_> = collections.collect();
+    distinct.into_iter().map(|collection| recipe(places, collection)).collect()
+}
+
 /// Cuts a batch into the parts that each share one call.
 pub(crate) fn calls<T>(batch: &[T], request: fn(&T) -> &Request) -> Vec<&[T]> {
-    let (mut calls, mut first, mut weight) = (Vec::new(), 0, 0);
+    let mut calls = Vec::new();
+    let mut first = 0;
+    let mut weight = 0;
     for (at, part) in batch.iter().enumerate() {
         weight += request(part).weight();
         if weight >= WEIGHT_MAX || at + 1 == batch.len() {
             calls.push(&batch[first..=at]);
-            (first, weight) = (at + 1, 0);
+            first = at + 1;
+            weight = 0;
         }
     }
     calls

@@ -136,7 +136,8 @@ impl Watches {
     }
 
     pub(crate) fn open(&self, session: &SessionInner, target: WatchTarget) -> WatchStream {
-        let (id, commands) = (keys::bigint(session.context.next_operation() + 1), self.0.clone());
+        let id = keys::bigint(session.context.next_operation() + 1);
+        let commands = self.0.clone();
         let (buffer, stream) = watch_channel(move |notice| _ = commands.send(Command::Notice(id, notice)));
         let watched = match target {
             WatchTarget::Entry(key) | WatchTarget::Touches(key) => {
@@ -204,7 +205,8 @@ impl Follower {
         let mut watcher = Watcher::connect(&self.session).await?;
         self.ended.clear();
         self.wanted = self.watches.keys().copied().collect();
-        let (mut needed_at, mut was_notified) = (self.session.context.now(), true);
+        let mut needed_at = self.session.context.now();
+        let mut was_notified = true;
         while self.session.context.now() < needed_at + LINGER {
             self.obey_all();
             let begun: Vec<i64> =
@@ -226,7 +228,8 @@ impl Follower {
     }
 
     async fn fetch(&mut self, watcher: &mut Watcher, begun: &[i64]) -> Result<Answer<Polled>, Error> {
-        let (session, places) = (&self.session, &self.session.places);
+        let session = &self.session;
+        let places = &self.session.places;
         let targets = || begun.iter().filter_map(|id| Some((*id, self.watches.get(id)?)));
         let recipes: Vec<_> = targets().map(|(_, watch)| keys::recipe(places, &watch.collection)).collect();
         let scan = |watch: &Watch| Scan::of_watch(places, &watch.collection, watch.name.as_ref());
@@ -248,7 +251,8 @@ impl Follower {
                 Error::new(ErrorKind::Unavailable, WATCH).because("the server has forgotten the watches")
             );
         }
-        (watcher.oldest_sender, self.failures) = (answer.body.oldest_sender, 0);
+        watcher.oldest_sender = answer.body.oldest_sender;
+        self.failures = 0;
         Ok(answer)
     }
 
@@ -265,7 +269,8 @@ impl Follower {
             let Some(watch) = self.watches.get_mut(id) else { continue };
             let entries = body.snapshots.entries(Tag::Page(*id), &watch.collection);
             watch.enter(lineage);
-            (watch.generation, watch.is_interrupted) = (Some(lineage.generation()), false);
+            watch.generation = Some(lineage.generation());
+            watch.is_interrupted = false;
             watch.buffer.update(|buffer| buffer.snapshot(entries, status.revision, lineage));
         }
     }
@@ -334,14 +339,15 @@ impl Follower {
 
 impl Watcher {
     async fn connect(session: &SessionInner) -> Result<Self, Error> {
-        let (connection, config) = (session.pool.dialer.dial(WATCH).await?, session.config());
+        let connection = session.pool.dialer.dial(WATCH).await?;
+        let config = session.config();
         let number = SessionNumber::from_random(session.context.runtime().random()).get();
         if config.listens {
             let listen = format!("listen ha_{number}");
             connection.answer(WATCH, config.timeout, connection.client.batch_execute(&listen)).await?;
         }
-        let (id, polling) =
-            (WatcherId { number, listens: config.listens }, Backoff::new(POLLING.0, POLLING.1));
+        let id = WatcherId { number, listens: config.listens };
+        let polling = Backoff::new(POLLING.0, POLLING.1);
         Ok(Self { connection, id, oldest_sender: None, gets_notifications: config.listens, polling })
     }
 }
@@ -365,7 +371,8 @@ impl Watch {
     fn change(&self, rows: Vec<TaggedEntry>, lineage: Lineage) {
         let mut revision = Revision::default();
         let change = |row: TaggedEntry| {
-            let (is_removal, entry) = (row.is_removal(), row.into_entry(&self.collection));
+            let is_removal = row.is_removal();
+            let entry = row.into_entry(&self.collection);
             revision = revision.max(entry.stamp().modified());
             if is_removal { Change::Removed(entry.stamp().clone()) } else { Change::Put(entry) }
         };

@@ -199,7 +199,9 @@ where
 
 impl<T: Encode> Encode for [T] {
     fn encode(&self, out: &mut BytesMut) -> IsNull {
-        let (dimensions, has_nulls, first_index) = (1, 0, 1);
+        let dimensions = 1;
+        let has_nulls = 0;
+        let first_index = 1;
         out.put_i32(dimensions);
         out.put_i32(has_nulls);
         out.put_u32(ANY_TYPE);
@@ -253,12 +255,14 @@ impl<T: Decode> Decode for Option<T> {
 
 impl<T: Decode> Decode for Vec<T> {
     fn decode(mut bytes: &[u8]) -> Result<Self, Mismatch> {
-        let (dimensions, _has_nulls) = (bytes.try_get_i32()?, bytes.try_get_i32()?);
+        let dimensions = bytes.try_get_i32()?;
+        let _has_nulls = bytes.try_get_i32()?;
         let _type = bytes.try_get_u32()?;
         if dimensions == 0 {
             return Ok(Self::new());
         }
-        let (length, _first_index) = (bytes.try_get_i32()?, bytes.try_get_i32()?);
+        let length = bytes.try_get_i32()?;
+        let _first_index = bytes.try_get_i32()?;
         (0..length).map(|_| next_value(&mut bytes)).collect()
     }
 }

@@ -64,7 +64,8 @@ impl Tls {
         if is_of_prisma && names_authority && named("sslkey").is_none() {
             ca = certificate.take();
         }
-        let (chosen, names_system) = (ssl_mode(libpq)?, libpq.text("sslrootcert") == Some("system"));
+        let chosen = ssl_mode(libpq)?;
+        let names_system = libpq.text("sslrootcert") == Some("system");
         // Those other clients verify with the authorities of the system, unless they are given one.
         let is_of_other_client = libpq.text("ssl").or(libpq.text("sslaccept")).is_some();
         let trusts_system =
@@ -74,7 +75,9 @@ impl Tls {
             let reason = "public authorities sign for any name, so sslrootcert=system needs verify-full";
             return Err(libpq.refuse("sslmode", reason));
         }
-        let ca = ca.filter(|_| !trusts_system && mode != SslMode::NoVerify);
+        if trusts_system || mode == SslMode::NoVerify {
+            ca = None;
+        }
         if ca.is_none() && !trusts_system && has_network && mode != SslMode::Disable {
             check_without_authorities(libpq, mode)?;
         }
@@ -85,9 +88,10 @@ impl Tls {
             mode: negotiated(libpq, mode)?,
             is_chosen: chosen.is_some() || trusts_system,
             ca,
-            certificate: certificate.filter(|_| sends_certificate),
+            certificate: if sends_certificate { certificate } else { None },
             key,
-            revocation_list: named("sslcrl").or_else(|| usual("root.crl").filter(|_| uses_usual_list)),
+            revocation_list: named("sslcrl")
+                .or_else(|| if uses_usual_list { usual("root.crl") } else { None }),
             revocation_folder,
             version: version(libpq)?,
             sends_name: libpq.text("sslsni").is_none_or(|text| text.starts_with('1')),
@@ -99,7 +103,9 @@ impl Tls {
         // As in libpq, a certificate that does not exist is none, and then its key is not needed.
         let certificate = self.certificate.as_ref().filter(|file| file.is_there());
         let key = self.key.as_ref().filter(|key| certificate.is_some() && key.is_there());
-        if let Some(certificate) = certificate.filter(|_| key.is_none()) {
+        if let Some(certificate) = certificate
+            && key.is_none()
+        {
             return Err(
                 certificate.error("this certificate has no key; name its file with sslkey or PGSSLKEY")
             );
@@ -116,7 +122,8 @@ impl Tls {
             _ if self.ca.is_some() => Verification::Authority,
             _ => Verification::Nothing,
         });
-        (options.version, options.sends_name) = (self.version, self.sends_name);
+        options.version = self.version;
+        options.sends_name = self.sends_name;
         files.load_with_options(CONFIGURE, options)
     }
 
