@@ -77,8 +77,8 @@ impl RedisBackend {
         namespace: &Name,
         runtime: Arc<dyn Runtime>,
     ) -> Result<Option<String>, Error> {
-        let (layout, topology) =
-            (Layout::new(&self.config.prefix, namespace), self.namespace_state(namespace).topology);
+        let layout = Layout::new(&self.config.prefix, namespace);
+        let topology = self.namespace_state(namespace).topology;
         let client = Client::new(
             Arc::clone(&self.config),
             layout,
@@ -207,7 +207,8 @@ impl SessionProtocol for RedisSession {
 
     async fn risks(self: &Arc<Self>) -> Result<Vec<Risk>, Error> {
         let operation = "examine the store";
-        let (session, ttl) = (&self.inner, self.inner.context.ttl());
+        let session = &self.inner;
+        let ttl = self.inner.context.ttl();
         let hold = session.config().hold;
         let examine = || async { session.risk_of_loss().await.map_err(|it| it.into_error(operation)) };
         let mut risks = Vec::from_iter(session.retry(operation, examine).await?);
@@ -322,7 +323,8 @@ async fn attempt(session: &SessionInner, request: &SessionRequest, since: LookUp
 async fn end_dead_sessions(session: &SessionInner) -> Result<(), Failure> {
     let client = &session.client;
     let channel = session.requests.channel(client).await?;
-    let (check, timeout) = (Call::new(Script::Check, None), session.config().timeout);
+    let check = Call::new(Script::Check, None);
+    let timeout = session.config().timeout;
     if session.config().checks_name {
         session.call_on(&channel, &check, timeout).await?;
     } else if session.config().acks == Acks::All && client.vouch(channel.primary()).await {
@@ -337,7 +339,9 @@ fn warn_of_hold(session: &SessionInner, answer: &Answer, request: &SessionReques
     if answer.hold.is_zero() {
         return;
     }
-    let (namespace, hold, at) = (&request.namespace, answer.hold, &session.config().site);
+    let namespace = &request.namespace;
+    let hold = answer.hold;
+    let at = &session.config().site;
     if answer.is_first_use() {
         log::warn!(
             ?namespace, ?hold, %at,
@@ -376,9 +380,10 @@ async fn check_primary(session: Arc<SessionInner>) {
 
 /// Refuses a server that evicts any key when its memory is full: it can forget grants at any time.
 fn refuse_eviction(session: &SessionInner, channel: &Channel) -> Result<(), Failure> {
-    let Some(policy) = channel.eviction().filter(|_| !session.config().accepts_eviction) else {
+    if session.config().accepts_eviction {
         return Ok(());
-    };
+    }
+    let Some(policy) = channel.eviction() else { return Ok(()) };
     let address = &channel.primary().address;
     let failure = Failure::new(
         FailureKind::Unsupported,
@@ -391,7 +396,8 @@ fn refuse_eviction(session: &SessionInner, channel: &Channel) -> Result<(), Fail
 
 /// A random id. The server refuses one that a live session has.
 fn id(request: &SessionRequest) -> Result<SessionId, Error> {
-    let (one, other) = (request.runtime.random(), request.runtime.random() >> 32);
+    let one = request.runtime.random();
+    let other = request.runtime.random() >> 32;
     SessionId::parse(&format!("{one:016x}{other:08x}"))
 }
 

@@ -221,7 +221,9 @@ impl Client {
         }
         let info = info.await?;
         may_load.await?;
-        if let Some(allowed) = allowed.filter(|_| info.is_primary) {
+        if let Some(allowed) = allowed
+            && info.is_primary
+        {
             allowed.await?;
             self.has_rights.store(true, Ordering::Relaxed);
         }

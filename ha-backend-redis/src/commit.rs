@@ -131,7 +131,8 @@ impl CommitProtocol for RedisSession {
     async fn find(self: &Arc<Self>, pending: &PendingTxn, _epoch: u64) -> Result<Option<Revision>, Error> {
         let op_slot = format!("{:04}", pending.op_slot.number());
         let call = Call::new(Script::Find, self.inner.caller()).with(op_slot);
-        let (session, failed) = (&self.inner, |failure: Failure| failure.into_error(COMMIT));
+        let session = &self.inner;
+        let failed = |failure: Failure| failure.into_error(COMMIT);
         let is_lasting = pending.plan.txn().is_lasting();
         let waits = is_lasting && session.is_replicated.load(Ordering::Relaxed);
         let channel = session.lane(waits).channel(&session.client).await.map_err(failed)?;
@@ -155,7 +156,8 @@ impl CommitProtocol for RedisSession {
         pending: &PendingTxn,
         revision: Revision,
     ) -> Result<Committed, Error> {
-        let (plan, at) = (&pending.plan, revision.as_u64());
+        let plan = &pending.plan;
+        let at = revision.as_u64();
         let taken = match &pending.taken {
             Some(taken) => taken.clone(),
             None => recall(&self.inner, plan.txn(), at).await?,
@@ -388,7 +390,9 @@ impl Batcher {
     /// The next batch; `None` if the queue is empty, which ends the task.
     fn next(&self) -> Option<Vec<Queued>> {
         let mut state = lock(&self.state);
-        let (mut batch, mut steps, mut written) = (Vec::new(), 0, BTreeSet::new());
+        let mut batch = Vec::new();
+        let mut steps = 0;
+        let mut written = BTreeSet::new();
         let share = SHARE_MIN.max(state.waiting.len() / 2);
         while batch.len() < share
             && let Some(queued) = state.waiting.front()

@@ -127,7 +127,8 @@ impl SessionInner {
 
     /// Whether the primary is still in office, although only so many replicas have `acknowledged`.
     async fn is_excused(&self, channel: &Channel, acknowledged: usize) -> bool {
-        let (primary, now) = (channel.primary(), self.now());
+        let primary = channel.primary();
+        let now = self.now();
         let before = *lock(&primary.followers);
         if before.count != Some(acknowledged) {
             // A replica has come back meanwhile.

@@ -79,7 +79,8 @@ impl NameCheck<'_> {
     }
 
     async fn follow(&self, route: &Route<'_>) -> Result<Reached, Failure> {
-        let (login, runtime) = (self.dialer.config.login.as_ref(), &self.dialer.runtime);
+        let login = self.dialer.config.login.as_ref();
+        let runtime = &self.dialer.runtime;
         for _ in 0..REPLICAS_MAX {
             let ask = |credentials| self.ask(route, credentials);
             match ask_logged_in(login, runtime, self.limit / 4, ask).await {

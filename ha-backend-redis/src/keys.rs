@@ -157,7 +157,8 @@ pub(crate) fn digits(number: u64) -> String {
 /// Appends `count` digits, 16 at most: numbers in Lua are exact up to 2^53, which has 16. A larger
 /// number becomes all nines.
 pub(crate) fn push_digits(text: &mut Vec<u8>, number: u64, count: usize) {
-    let (start, mut rest) = (text.len(), number);
+    let start = text.len();
+    let mut rest = number;
     text.resize(start + count, b'0');
     for digit in text[start..].iter_mut().rev() {
         // The remainder is below ten.

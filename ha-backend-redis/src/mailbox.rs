@@ -49,7 +49,8 @@ pub(crate) async fn read_mailbox(session: Arc<SessionInner>) {
             continue;
         };
         if std::mem::take(&mut reader.has_read) {
-            (failures, backoff) = (0, Backoff::urgent());
+            failures = 0;
+            backoff = Backoff::urgent();
         }
         failures += 1;
         log::debug!(session = %session.id(), %failure, "the mailbox cannot be read");
@@ -147,7 +148,8 @@ impl Reader {
     async fn read(&self, channel: &Channel, position: Position) -> Result<Vec<Record>, Failure> {
         let client = &self.session.client;
         let stream = client.layout.stream(&keys::mailbox(self.session.id(), position.serial));
-        let (wait, after) = (MAILBOX_WAIT.as_millis().to_string(), format!("{RECORD_ID}{}", position.read));
+        let wait = MAILBOX_WAIT.as_millis().to_string();
+        let after = format!("{RECORD_ID}{}", position.read);
         let parts =
             ["XREAD", "COUNT", RECORDS, "BLOCK", &wait, "STREAMS", &stream, &after].map(str::as_bytes);
         let limit = MAILBOX_WAIT + self.session.config().timeout.max(Duration::from_secs(2));

@@ -62,7 +62,8 @@ pub(crate) async fn clock(session: &SessionInner, operation: &'static str) -> Re
     let mut call = Call::new(Script::Read, session.caller());
     page_arguments(&mut call, &Collection::parse(&["clock"])?, &Page::only(Name::parse("none")?), None);
     let answer = session.request(operation, &call).await?;
-    let (clock, time) = (answer.generation.to_be_bytes().to_vec(), Duration::from_micros(answer.now));
+    let clock = answer.generation.to_be_bytes().to_vec();
+    let time = Duration::from_micros(answer.now);
     Ok(ClockReading::new(clock, time, Duration::from_micros(1)))
 }
 

@@ -49,7 +49,8 @@ pub(crate) async fn examine(client: &Client, topology: &Topology) -> Result<Opti
 /// Says why a failover to the replicas in these `lines` of `INFO` would not work. A replica that cannot
 /// be reached proves nothing, because clients may know it by another address.
 async fn unfit_replicas(dialer: &Dialer, lines: &[&str]) -> Option<String> {
-    let (mut excluded, limit) = (0, dialer.config.timeout / 2);
+    let mut excluded = 0;
+    let limit = dialer.config.timeout / 2;
     for address in lines.iter().filter_map(|line| address_of_replica(line)) {
         let ask = |credentials| dialer.in_time(&address, limit, replication(dialer, &address, credentials));
         match ask_logged_in(dialer.config.login.as_ref(), &dialer.runtime, limit / 2, ask).await {

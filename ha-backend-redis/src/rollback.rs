@@ -27,8 +27,9 @@ impl History {
     /// What a request that is sent now tells the server.
     pub(crate) fn known(&self) -> Known {
         let state = *lock(&self.0);
-        let (generation, revision, hold) =
-            (state.generation(), state.revision(), micros(state.longest_ttl()));
+        let generation = state.generation();
+        let revision = state.revision();
+        let hold = micros(state.longest_ttl());
         Known { generation, revision, hold, ..Known::default() }
     }
 

@@ -301,7 +301,8 @@ impl SessionInner {
             return Ok(answer);
         }
         // The commands go out together. `WAIT` gives up before our timeout, so its count arrives.
-        let (count, wait) = (wanted.to_string(), (limit / 2).as_millis().max(1).to_string());
+        let count = wanted.to_string();
+        let wait = (limit / 2).as_millis().max(1).to_string();
         let waiting: [&[u8]; 3] = [b"WAIT", count.as_bytes(), wait.as_bytes()];
         let (limited, answer, acknowledged, replication) = tokio::join!(
             self.client.check_replicas(channel, limit),
@@ -314,9 +315,11 @@ impl SessionInner {
             return Ok(answer);
         }
         limited?;
-        let (Value::Int(acknowledged), Value::BulkString(replication)) = (acknowledged?, replication?) else {
-            return Err(malformed("replicas are not counted"));
-        };
+        let acknowledged = acknowledged?;
+        let replication = replication?;
+        let uncounted = || malformed("replicas are not counted");
+        let Value::Int(acknowledged) = acknowledged else { return Err(uncounted()) };
+        let Value::BulkString(replication) = replication else { return Err(uncounted()) };
         let acknowledged = usize::try_from(acknowledged).unwrap_or(0);
         channel.primary().saw_replicas(online(&String::from_utf8_lossy(&replication)), self.now());
         self.saw_followers(channel, acknowledged);
@@ -347,9 +350,12 @@ impl SessionInner {
 
     /// Ends this session on the server. The work continues if the caller stops waiting.
     pub(crate) async fn close(self: &Arc<Self>) -> Result<(), Error> {
-        let Some(ttl) = self.context.ttl().filter(|_| self.context.end().reason().is_none()) else {
-            self.end(EndReason::Closed);
-            return Ok(());
+        let ttl = match self.context.ttl() {
+            Some(ttl) if self.context.end().reason().is_none() => ttl,
+            _ => {
+                self.end(EndReason::Closed);
+                return Ok(());
+            }
         };
         self.is_closing.store(true, Ordering::Release);
         let session = Arc::clone(self);
@@ -449,7 +455,8 @@ impl Spread {
 
 /// Has the server end other sessions when they expire, until this session is over.
 pub(crate) async fn end_expired_sessions(session: Arc<SessionInner>) {
-    let (mut backoff, mut spread) = (Backoff::patient(), Spread::default());
+    let mut backoff = Backoff::patient();
+    let mut spread = Spread::default();
     loop {
         let runtime = Arc::clone(session.runtime());
         let due = session.expiry.due();

@@ -187,7 +187,8 @@ impl Plan {
 
     /// Adds it to a call. `field` returns which argument holds the key of a step.
     pub(crate) fn add_to(&self, call: &mut Call, op_slot: u32, mut field: impl FnMut(&Step) -> usize) {
-        let (operations, reads) = (self.txn.operations().len(), self.txn.reads().len());
+        let operations = self.txn.operations().len();
+        let reads = self.txn.reads().len();
         let values = self.txn.operations().iter().filter_map(value).count();
         let mut line = Vec::with_capacity(46 + 38 * self.steps.len());
         push_digits(&mut line, u64::from(op_slot), 4);
@@ -275,7 +276,8 @@ impl Step {
     }
 
     fn new(key: &Key, condition: Condition, change: Change) -> Self {
-        let (mut name, key) = (keys::place(key.collection()), key.clone());
+        let mut name = keys::place(key.collection());
+        let key = key.clone();
         let place = name.len();
         name.extend_from_slice(key.name().as_str().as_bytes());
         Self { key, name, place, condition, change, stamp: None, told: Notice::ByItself }
@@ -326,7 +328,8 @@ fn take_guards(take: &Take) -> Vec<Guard> {
 fn add_take(call: &mut Call, take: &Take) {
     let wanted = take.wanted();
     let place = |of: &Collection| keys::place(of).len().to_string();
-    let (record, entry) = (take.record(), wanted.entry.key());
+    let record = take.record();
+    let entry = wanted.entry.key();
     for collection in [&wanted.ready, &wanted.later, &wanted.items] {
         call.add(keys::place(collection));
     }

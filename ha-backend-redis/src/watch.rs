@@ -124,7 +124,8 @@ impl WatchDispatcher {
             _ => (Vec::new(), None),
         };
         state.by_target.entry(target_key.clone()).or_default().push(id);
-        let (is_reading, is_entry) = (state.mailbox.is_some(), target_key.1.is_some());
+        let is_reading = state.mailbox.is_some();
+        let is_entry = target_key.1.is_some();
         let watch = Watch {
             target: Arc::new(target),
             target_key,
@@ -316,7 +317,8 @@ impl WatchDispatcher {
     ) -> Taken {
         let waker = {
             let mut state = lock(&self.state);
-            let (is_listed, current) = (state.mailbox(reading.serial).is_some(), state.lineage.generation());
+            let is_listed = state.mailbox(reading.serial).is_some();
+            let current = state.lineage.generation();
             let Some(watch) = state.watches.get_mut(&reading.id) else {
                 state.unlist([reading.id]);
                 return Taken::Done;
@@ -324,7 +326,8 @@ impl WatchDispatcher {
             if !is_listed || lineage.generation() != current || revision < watch.missed {
                 return Taken::Again;
             }
-            (watch.is_reading, watch.complete) = (false, revision);
+            watch.is_reading = false;
+            watch.complete = revision;
             watch.buffer.snapshot(entries, Revision::new(revision), lineage);
             for (at, change) in std::mem::take(&mut watch.overtaking) {
                 if at > revision {

@@ -44,7 +44,9 @@ impl<S> Guard<S> {
 
     /// Returns how many of the received `bytes` may pass. Fewer than all fail the stream.
     fn admit(&mut self, bytes: &[u8]) -> usize {
-        if let (0, [b'-', text @ ..]) = (self.sent.begun, bytes) {
+        if self.sent.begun == 0
+            && let [b'-', text @ ..] = bytes
+        {
             // An error before the first request says why the server serves no client here.
             let text = String::from_utf8_lossy(text);
             let refusal = Failure::of_reply(text.lines().next().unwrap_or_default());
@@ -135,7 +137,8 @@ impl Framing {
                 if self.begun >= allowed {
                     return Err(UNASKED);
                 }
-                (self.begun, self.cost) = (self.begun + 1, 0);
+                self.begun += 1;
+                self.cost = 0;
             }
             let taken = if self.text > 0 { self.skip_text(bytes) } else { self.read_line(bytes) };
             *bytes = &bytes[taken.ok_or(GARBLED)?..];

@@ -70,7 +70,8 @@ impl Connection {
         };
         // The driver owns the socket and the queue, so nothing is written once it is dropped. The
         // connection also counts as broken if the runtime drops the task.
-        let (cut, on_drop) = (broken.clone(), broken.clone().drop_guard());
+        let cut = broken.clone();
+        let on_drop = broken.clone().drop_guard();
         let task = async move {
             let _on_drop = on_drop;
             tokio::select! {
@@ -115,7 +116,8 @@ impl Connection {
     }
 
     fn request(&self, command: Cmd) -> impl Future<Output = Result<Value, Failure>> + Send + use<> {
-        let (mut queue, cause) = (self.queue.clone(), Arc::clone(&self.cause));
+        let mut queue = self.queue.clone();
+        let cause = Arc::clone(&self.cause);
         // The crate queues a command at the first poll. Tokio's budget could put that off, and let
         // a `WAIT` overtake its script.
         let mut reply = Box::pin(unconstrained(async move { queue.send_packed_command(&command).await }));

@@ -79,8 +79,11 @@ impl Answer {
             Some(b'O') => Status::Overdue,
             _ => return Err(malformed("it has no status")),
         };
-        let (now, revision) = (rest.number(16)?, rest.number(16)?);
-        let (generation, gate, grace) = (rest.number(16)?, rest.number(16)?, rest.number(16)?);
+        let now = rest.number(16)?;
+        let revision = rest.number(16)?;
+        let generation = rest.number(16)?;
+        let gate = rest.number(16)?;
+        let grace = rest.number(16)?;
         let hold = Duration::from_micros(grace.saturating_sub(now));
         let next_over = if hold.is_zero() {
             (gate < NEVER).then(|| Duration::from_micros(gate.saturating_sub(now)))
@@ -154,7 +157,8 @@ impl Answer {
 
     /// The sessions of the namespace.
     pub(crate) fn sessions(&self) -> Result<Vec<OpenSession>, Failure> {
-        let (mut rest, mut sessions) = (self.rest.clone(), Vec::new());
+        let mut rest = self.rest.clone();
+        let mut sessions = Vec::new();
         while let Some(length) = rest.kind() {
             let id = SessionId::parse(&String::from_utf8_lossy(&rest.take(length.into())?));
             let id = id.map_err(|_invalid| malformed("a session has no valid id"))?;
@@ -180,9 +184,11 @@ pub(crate) struct PageFound {
 impl PageFound {
     /// Takes the next page.
     pub(crate) fn parse(text: &mut Cursor, collection: &Collection) -> Result<Self, Failure> {
-        let (has_more, count) = (text.number(1)? != 0, text.number(9)?);
+        let has_more = text.number(1)? != 0;
+        let count = text.number(9)?;
         let entries = (0..count).map(|_| {
-            let (length, stored) = (text.number(4)?, text.number(6)?);
+            let length = text.number(4)?;
+            let stored = text.number(6)?;
             let found = name(&text.take(length)?)?;
             entry(collection, found, &text.take(stored)?)
         });
@@ -269,7 +275,10 @@ pub(crate) fn digits(text: &[u8]) -> Result<u64, Failure> {
         let digit = digit.checked_sub(b'0').filter(|digit| *digit < 10)?;
         number.checked_mul(10)?.checked_add(u64::from(digit))
     });
-    number.filter(|_| !text.is_empty()).ok_or_else(|| malformed("a number has other characters than digits"))
+    match number {
+        Some(number) if !text.is_empty() => Ok(number),
+        _ => Err(malformed("a number has other characters than digits")),
+    }
 }
 
 /// The failure for an answer that no script gives.

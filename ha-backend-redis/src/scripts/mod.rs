@@ -89,7 +89,8 @@ impl Script {
 
     /// Joins its parts. Comments and indentation are left out, since the server keeps the text.
     fn assemble(self) -> String {
-        let (upkeep, page) = (section(WATCH, "upkeep"), section(READ, "page"));
+        let upkeep = section(WATCH, "upkeep");
+        let page = section(READ, "page");
         let commit = section(COMMIT, "commit");
         let (is_thorough, parts): (bool, &[&str]) = match self {
             Self::Open => (true, &[section(SESSION, "open")]),
@@ -203,7 +204,8 @@ impl Call {
 
     /// A call by `session`; `None` for an observer.
     pub(crate) fn new(script: Script, session: Option<&SessionId>) -> Self {
-        let (fields, arguments) = (Cmd::new(), Cmd::new());
+        let fields = Cmd::new();
+        let arguments = Cmd::new();
         let mut call = Self { script, fields, arguments, vouched_after: None };
         call.read(format!("s{}", session.map(SessionId::as_str).unwrap_or_default()).as_bytes());
         call
@@ -247,7 +249,8 @@ impl Call {
     pub(crate) fn command(&self, layout: &Layout, config: &RedisConfig, known: Known) -> Cmd {
         let Self { script, fields, arguments, vouched_after: _ } = self;
         let keys = layout.keys();
-        let (trust, named) = (u8::from(config.trusts_first_use), u8::from(config.checks_name));
+        let trust = u8::from(config.trusts_first_use);
+        let named = u8::from(config.checks_name);
         let Known { generation, revision, hold, replicas, checked, expiry } = known;
         let replicas = replicas.min(99);
         let mut known = Vec::with_capacity(96);

@@ -144,7 +144,8 @@ impl Topology {
                 return;
             }
             if has_worked {
-                (known.not_before, known.pauses) = (None, Backoff::urgent());
+                known.not_before = None;
+                known.pauses = Backoff::urgent();
                 return;
             }
         }
@@ -186,7 +187,9 @@ impl Topology {
         // Sentinels that were set up anew name another primary without a later epoch. All of them
         // have to agree then.
         let asked = self.ask_all(dialer, self.candidates(dialer), question, &|_| false).await;
-        if let Some(latest) = latest(&asked.reports).filter(|_| asked.is_unanimous()) {
+        if let Some(latest) = latest(&asked.reports)
+            && asked.is_unanimous()
+        {
             lock(&self.known).adopt(latest);
         }
     }
@@ -195,7 +198,8 @@ impl Topology {
     fn hear(&self, asked: &Reports) -> bool {
         let mut known = lock(&self.known);
         known.count_voters(asked);
-        let (Some(latest), Some(primary)) = (latest(&asked.reports), &known.primary) else { return true };
+        let Some(latest) = latest(&asked.reports) else { return true };
+        let Some(primary) = &known.primary else { return true };
         if latest.epoch > primary.epoch() {
             known.adopt(latest);
         } else if latest.name == primary.name {
@@ -261,7 +265,8 @@ impl Topology {
     }
 
     fn pause(&self, dialer: &Dialer) {
-        let (now, mut known) = (dialer.runtime.now(), lock(&self.known));
+        let now = dialer.runtime.now();
+        let mut known = lock(&self.known);
         known.told = None;
         if known.not_before.is_none_or(|not_before| not_before <= now) {
             let pause = known.pauses.pause(dialer.runtime.random());
@@ -300,7 +305,8 @@ impl Topology {
             ));
         }
         let now = dialer.runtime.now();
-        (known.told, known.asked) = (Some(now), Some(now));
+        known.told = Some(now);
+        known.asked = Some(now);
         Ok(known.adopt(latest))
     }
 }
