@@ -82,6 +82,9 @@ fn is_own(host: &str, allowed: &[String]) -> bool {
 }
 
 fn without_port(authority: &str) -> Option<String> {
-    let parsed: Authority = authority.parse().ok().filter(|_| !authority.contains('@'))?;
+    if authority.contains('@') {
+        return None;
+    }
+    let parsed: Authority = authority.parse().ok()?;
     Some(parsed.host().to_owned())
 }

@@ -74,17 +74,18 @@ impl Changes {
     /// Records how the object `name` changed between two reads.
     pub(crate) fn compare(&mut self, name: &Arc<str>, old: &Facts, new: &Facts, last: &mut LastHolders) {
         // A run that drops out of its job's history ended long ago.
-        let ends_count = self.kind != Kind::Job;
-        for grant in old.grants.difference(&new.grants).filter(|_| ends_count) {
-            let verb = match &new.last_term {
-                Some(Predecessor::Vanished { node }) if **node == *grant.node => Verb::Lost,
-                Some(Predecessor::Released { node }) if **node == *grant.node => Verb::Released,
-                _ => Verb::Ended,
-            };
-            let crash = new.crash.clone().filter(|(token, _)| *token == grant.token);
-            self.note(verb, name, grant, None).reported_by = crash.map(|(_, node)| node);
-            if grant.part != Part::Shared {
-                last.insert(grant.part, Arc::clone(&grant.node));
+        if self.kind != Kind::Job {
+            for grant in old.grants.difference(&new.grants) {
+                let verb = match &new.last_term {
+                    Some(Predecessor::Vanished { node }) if **node == *grant.node => Verb::Lost,
+                    Some(Predecessor::Released { node }) if **node == *grant.node => Verb::Released,
+                    _ => Verb::Ended,
+                };
+                let crash = new.crash.clone().filter(|(token, _)| *token == grant.token);
+                self.note(verb, name, grant, None).reported_by = crash.map(|(_, node)| node);
+                if grant.part != Part::Shared {
+                    last.insert(grant.part, Arc::clone(&grant.node));
+                }
             }
         }
         if old.is_in_doubt != new.is_in_doubt {

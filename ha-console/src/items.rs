@@ -113,7 +113,8 @@ pub(crate) async fn dead_letters(
     State(shared): State<Arc<Shared>>,
     Json(query): Json<DeadLetterQuery>,
 ) -> Result<Json<Value>, Refusal> {
-    let (inspect, filter) = (shared.coordinator.inspect(), query.filter.build(shared.now()));
+    let inspect = shared.coordinator.inspect();
+    let filter = query.filter.build(shared.now());
     let read = inspect.dead_letters(&query.name, &filter, query.after.as_deref(), PAGE);
     let report = look_up(&shared, FILTER_PATIENCE, read).await?;
     let mut page = exact(&report.found);
@@ -154,7 +155,8 @@ async fn search(shared: &Shared, query: PageQuery) -> Result<Value, Error> {
         Wanted::Cancelled => (ItemState::Cancelled, SEARCH_PAGE),
     };
     let inspect = shared.coordinator.inspect();
-    let (mut items, mut next) = (Vec::<ItemInfo>::new(), query.after);
+    let mut items = Vec::<ItemInfo>::new();
+    let mut next = query.after;
     for _ in 0..SEARCH_PAGES {
         let page = inspect.items(&query.name, Some(state), next.as_deref(), limit).await?.found;
         items.extend(page.items);

@@ -177,7 +177,8 @@ impl Mirror {
     /// Records a failed round. The objects of `kind` keep their last known state.
     pub(crate) fn fail(&mut self, kind: Kind, problem: String) {
         if let Some(coverage) = self.coverage.get_mut(&kind) {
-            (coverage.state, coverage.problem) = (State::Away, Some(problem));
+            coverage.state = State::Away;
+            coverage.problem = Some(problem);
         }
     }
 
@@ -185,7 +186,8 @@ impl Mirror {
         let keys: Vec<Key> = self.things.keys().filter(|(own, _)| *own == kind).cloned().collect();
         keys.into_iter().for_each(|key| self.put(key, None));
         if let Some(coverage) = self.coverage.get_mut(&kind) {
-            (coverage.state, coverage.problem) = (State::Unwatched, None);
+            coverage.state = State::Unwatched;
+            coverage.problem = None;
         }
     }
 
@@ -278,7 +280,9 @@ impl Mirror {
         let id = id.filter(|id| self.browsers.contains_key(id)).unwrap_or_else(|| self.join());
         self.browsers.entry(id).and_modify(|browser| browser.polled_at = Some(now));
         let pages = || self.browsers.iter().filter_map(|(id, browser)| Some((browser.polled_at?, *id)));
-        if let Some((_, oldest)) = pages().min().filter(|_| pages().count() > PAGES_MAX) {
+        if pages().count() > PAGES_MAX
+            && let Some((_, oldest)) = pages().min()
+        {
             self.browsers.remove(&oldest);
         }
         id
@@ -301,7 +305,8 @@ impl Mirror {
         for coverage in self.coverage.values_mut() {
             let is_watched = matches!(coverage.state, State::Loading | State::Live);
             if is_watched && now.saturating_sub(coverage.read_at) > SILENCE_MAX {
-                (coverage.state, coverage.problem) = (State::Away, Some("its answers are too slow".into()));
+                coverage.state = State::Away;
+                coverage.problem = Some("its answers are too slow".into());
             }
         }
     }
@@ -309,7 +314,8 @@ impl Mirror {
     /// Takes the next frame for a browser. Returns `None` if the browser is too far behind.
     pub(crate) fn next_frame(&mut self, id: u64) -> Option<Frame<'_>> {
         let browser = self.browsers.get_mut(&id)?;
-        let (mut things, mut bytes) = (Vec::new(), 0);
+        let mut things = Vec::new();
+        let mut bytes = 0;
         while bytes < FRAME_BYTES
             && let Some(key) = browser.lacks.pop_first()
         {

@@ -124,7 +124,8 @@ impl Reader {
                 tracing::debug!(kind = %self.kind, %error, "the console cannot read the store");
                 shared.mirror().fail(self.kind, error.to_string());
                 for entry in self.entries.values_mut() {
-                    (entry.read_in, entry.is_awaited) = (None, true);
+                    entry.read_in = None;
+                    entry.is_awaited = true;
                     // Drop the watches, or they would all hit the store at once when it recovers.
                     entry.tracking = entry.tracking.take().map(|_| Tracking::Busy);
                 }
@@ -144,7 +145,8 @@ impl Reader {
 
     /// Lists all names and reads a subset. A failure keeps the old facts, so no change is missed.
     async fn round(&mut self, shared: &Shared, turns: usize) -> Result<Round, Error> {
-        let (kind, coordinator) = (self.kind, &shared.coordinator);
+        let kind = self.kind;
+        let coordinator = &shared.coordinator;
         let names = self.list(shared).await?;
         self.admit(shared, &names);
         let may_watch = self.take_news() < WATCHES_MAX;
@@ -170,7 +172,8 @@ impl Reader {
     }
 
     async fn list(&self, shared: &Shared) -> Result<BTreeSet<String>, Error> {
-        let (mut pages, mut names) = (shared.coordinator.inspect().names(self.kind), BTreeSet::new());
+        let mut pages = shared.coordinator.inspect().names(self.kind);
+        let mut names = BTreeSet::new();
         while let Some(page) = within(PATIENCE, pages.next()).await? {
             names.extend(page.found);
         }
@@ -203,7 +206,8 @@ impl Reader {
         for entry in self.entries.values_mut() {
             let Some(tracking) = &mut entry.tracking else { continue };
             if let Some(news) = tracking.take_news() {
-                (entry.read_in, entry.is_awaited) = (None, news == News::Gap);
+                entry.read_in = None;
+                entry.is_awaited = news == News::Gap;
                 self.is_loading |= entry.is_awaited;
             }
             watches += usize::from(tracking.is_watched());
@@ -251,7 +255,8 @@ impl Reader {
     }
 
     fn conclude(&mut self, names: &BTreeSet<String>, found: Vec<Read>) -> Round {
-        let (mut things, mut changes) = (Vec::new(), Changes::new(self.kind));
+        let mut things = Vec::new();
+        let mut changes = Changes::new(self.kind);
         let mut changed_problems = Vec::new();
         for Read { name, thing, tracking: opened } in found {
             let Some(entry) = self.entries.get_mut(&name) else { continue };
@@ -273,7 +278,9 @@ impl Reader {
             }
             entry.tracking = opened.or(entry.tracking.take());
             let is_kept = names.contains(&*name) || facts.is_in_doubt;
-            (entry.facts, entry.read_in, entry.is_awaited) = (Some(facts), Some(self.rounds), false);
+            entry.facts = Some(facts);
+            entry.read_in = Some(self.rounds);
+            entry.is_awaited = false;
             if !is_kept {
                 self.entries.remove(&name);
             }
@@ -302,7 +309,8 @@ impl Entry {
 
     /// Whether an election's watch shows a different term from its last read.
     fn has_another_leader(&self) -> bool {
-        let (Some(observer), Some(facts)) = (&self.observer, &self.facts) else { return false };
+        let Some(observer) = &self.observer else { return false };
+        let Some(facts) = &self.facts else { return false };
         let term = facts.grants.first().map(|grant| grant.token);
         match observer.current() {
             Observation::Leader(leader) => term != Some(leader.term.as_u64()),

@@ -116,7 +116,8 @@ fn next_message(shared: &Shared, id: u64, is_logged_in: bool) -> Option<(String,
     if health.closing {
         return None;
     }
-    let (mut mirror, now) = (shared.mirror(), shared.now());
+    let mut mirror = shared.mirror();
+    let now = shared.now();
     mirror.fail_slow_rounds(now);
     let message = Message {
         browser: id,

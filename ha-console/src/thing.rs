@@ -162,7 +162,8 @@ fn lock(info: &LockInfo) -> Description {
 
 /// Omits the tokens, which would make up most of the size.
 fn partitions(info: &PartitionsInfo) -> Description {
-    let (mut owners, mut grants) = (Vec::new(), Vec::new());
+    let mut owners = Vec::new();
+    let mut grants = Vec::new();
     for owner in &info.owners {
         let assigned: Vec<u32> = owner.assigned.iter().map(|(partition, _)| *partition).collect();
         let node: Arc<str> = owner.node.as_str().into();
@@ -178,7 +179,8 @@ fn partitions(info: &PartitionsInfo) -> Description {
         "unassigned": info.unassigned.len(),
     });
     if let Some(named) = &info.named {
-        (json["named"], json["unassigned"]) = (json!(named), named.unassigned.len().into());
+        json["named"] = json!(named);
+        json["unassigned"] = named.unassigned.len().into();
     }
     Description::new(&json, Facts::of(grants))
 }
@@ -213,7 +215,8 @@ fn registry(info: &RegistryInfo, shows_values: bool) -> Description {
         let text = if shows_values { text.as_deref() } else { None };
         json!({ "key": key, "bytes": bytes, "text": text.map(beginning) })
     };
-    let (mut publishers, mut grants) = (Vec::new(), Vec::new());
+    let mut publishers = Vec::new();
+    let mut grants = Vec::new();
     let mut room = ENTRIES_MAX;
     for publisher in &info.publishers {
         let entries: Vec<_> = publisher.entries.iter().take(room).map(entry).collect();
