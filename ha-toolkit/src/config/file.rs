@@ -36,7 +36,8 @@ impl<'de> Visitor<'de> for Fields {
 
     fn visit_map<M: MapAccess<'de>>(self, mut map: M) -> Result<Config, M::Error> {
         let mut config = Config::default();
-        let (mut seen, mut has_password) = (Vec::new(), false);
+        let mut seen = Vec::new();
+        let mut has_password = false;
         while let Some(key) = map.next_key::<String>()? {
             if key == "redacted" {
                 return Err(M::Error::custom(

@@ -27,7 +27,8 @@ impl Config {
         mut self,
         arguments: impl IntoIterator<Item = String>,
     ) -> Result<(Self, Vec<String>), Error> {
-        let (mut arguments, mut others) = (arguments.into_iter(), Vec::new());
+        let mut arguments = arguments.into_iter();
+        let mut others = Vec::new();
         while let Some(argument) = arguments.next() {
             if argument == "--" {
                 others.push(argument);
