@@ -50,7 +50,9 @@ async fn send(
     request.headers_mut().extend(login.iter().map(|login| (AUTHORIZATION, login.header())));
     let response = client.send(request).await?;
     let status = response.status();
-    if let Some(login) = login.filter(|_| status == StatusCode::UNAUTHORIZED) {
+    if let Some(login) = login
+        && status == StatusCode::UNAUTHORIZED
+    {
         login.refused();
     }
     if status == StatusCode::TOO_MANY_REQUESTS || status.is_server_error() {

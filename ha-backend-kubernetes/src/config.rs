@@ -48,15 +48,14 @@ impl KubernetesConfig {
     /// The default settings, as for the URL `kubernetes://`.
     pub fn new() -> Self {
         let settings = CasSettings::new("kubernetes", BYTES_MAX);
-        let (first_context, first_namespace) = Default::default();
         Self {
             client: None,
             kubeconfig: None,
             context: None,
             namespace: None,
             settings,
-            first_context,
-            first_namespace,
+            first_context: OnceLock::new(),
+            first_namespace: OnceLock::new(),
         }
     }
 
@@ -118,7 +117,8 @@ impl KubernetesConfig {
 
     /// Sets how long one request may take. The default is a third of the ttl, from 3 s to a minute.
     pub fn timeout(mut self, timeout: Duration) -> Self {
-        (self.settings.timeout, self.settings.timeout_follows_ttl) = (timeout, false);
+        self.settings.timeout = timeout;
+        self.settings.timeout_follows_ttl = false;
         self
     }
 

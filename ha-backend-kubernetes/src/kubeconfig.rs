@@ -15,7 +15,8 @@ pub(crate) fn read(file: Option<&Path>) -> Result<Kubeconfig, KubeconfigError> {
     if let Some(file) = file {
         return Kubeconfig::read_from(file);
     }
-    let (files, mut merged) = (std::env::var_os("KUBECONFIG").unwrap_or_default(), None::<Kubeconfig>);
+    let files = std::env::var_os("KUBECONFIG").unwrap_or_default();
+    let mut merged = None::<Kubeconfig>;
     for file in std::env::split_paths(&files) {
         match Kubeconfig::read_from(file) {
             Err(KubeconfigError::ReadConfig(cause, _)) if cause.kind() == io::ErrorKind::NotFound => {}

@@ -40,8 +40,10 @@ impl Login {
     /// Logs in as `config` says. Returns `None` if that takes no header, as with a client certificate.
     pub(crate) async fn start(config: &Config) -> Result<Option<Self>, Error> {
         let Some(mut source) = Source::open(config).await? else { return Ok(None) };
-        let ((sender, header), refused) = (watch::channel(source.header().await?), Arc::<Notify>::default());
-        let (config, wake) = (config.clone(), Arc::clone(&refused));
+        let (sender, header) = watch::channel(source.header().await?);
+        let refused = Arc::<Notify>::default();
+        let config = config.clone();
+        let wake = Arc::clone(&refused);
         tokio::spawn(async move {
             tokio::select! {
                 () = sender.closed() => {}
@@ -95,7 +97,7 @@ impl Source {
     async fn open(config: &Config) -> Result<Option<Self>, Error> {
         let user = &config.auth_info;
         let has_other = user.token.is_some() || user.password.is_some() || user.auth_provider.is_some();
-        if let Some(file) = user.token_file.as_ref().filter(|_| !has_other) {
+        if !has_other && let Some(file) = user.token_file.as_ref() {
             return Ok(Some(Self::TokenFile(file.into())));
         }
         let config = config.clone();

@@ -180,7 +180,8 @@ impl Objects for KubernetesObjects {
     }
 
     async fn watch(&self, watched: Watched) -> Result<Updates, Error> {
-        let (place, all) = (&self.place, WatchParams::default().disable_bookmarks());
+        let place = &self.place;
+        let all = WatchParams::default().disable_bookmarks();
         match watched {
             Watched::State => {
                 place.watch(&self.maps, all.fields(&format!("metadata.name={}", place.config_map))).await
@@ -275,8 +276,8 @@ impl Place {
 
     /// Patches the version that `object` names, or else creates it.
     async fn write<K: Kind>(&self, api: &Api<K>, object: &K) -> Result<Option<Version>, Error> {
-        let (name, field_manager) =
-            (object.meta().name.as_deref().unwrap_or_default(), Some(MANAGER.to_owned()));
+        let name = object.meta().name.as_deref().unwrap_or_default();
+        let field_manager = Some(MANAGER.to_owned());
         if object.meta().uid.is_none() {
             return match api.create(&PostParams { field_manager, ..PostParams::default() }, object).await {
                 Ok(created) => Ok(Some(version(created.meta()))),
@@ -295,7 +296,8 @@ impl Place {
     async fn watch<K: Kind>(&self, api: &Api<K>, params: WatchParams) -> Result<Updates, Error> {
         // Without a version, the watch begins with the objects that exist.
         let events = api.watch(&params, "").await.map_err(self.failed::<K>("watch"))?;
-        let (place, for_errors) = (self.clone(), self.clone());
+        let place = self.clone();
+        let for_errors = self.clone();
         let events = events.map_err(move |error| for_errors.failed::<K>("watch")(error));
         Ok(Box::pin(events.try_filter_map(move |event| {
             ready(match event {
@@ -310,7 +312,8 @@ impl Place {
     }
 
     fn object<K: Kind>(&self, found: K) -> Option<Object> {
-        let (id, version) = (found.id(self)?, version(found.meta()));
+        let id = found.id(self)?;
+        let version = version(found.meta());
         if id == ObjectId::State && found.managed_fields().is_empty() {
             *lock(&self.untracked) = Some(version.clone());
         }

@@ -65,7 +65,8 @@ pub struct Examination {
 }
 
 pub(crate) async fn examine(config: &KubernetesConfig, namespace: &Name) -> Result<Examination, Error> {
-    let (connection, config_map) = (config.connection().await?, names::config_map(namespace));
+    let connection = config.connection().await?;
+    let config_map = names::config_map(namespace);
     let ask = async {
         let maps: Api<ConfigMap> = Api::namespaced(connection.client.clone(), &connection.namespace);
         let create =
