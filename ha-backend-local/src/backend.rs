@@ -96,7 +96,8 @@ async fn open_session(
     let shared = Arc::clone(&store.shared);
     let deadline = shared.clock.now() + ttl;
     let nanos = i64::try_from(ttl.as_nanos()).unwrap_or(i64::MAX);
-    let (node, for_job) = (request.node.clone(), Arc::clone(&shared));
+    let node = request.node.clone();
+    let for_job = Arc::clone(&shared);
     let process = keys::text_of(&shared.process_text, request.on_behalf_of.as_ref());
     let opening = move |transaction: &mut WriteTxn<'_>| {
         let number = transaction.next_number();

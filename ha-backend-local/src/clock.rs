@@ -109,7 +109,10 @@ impl Boot {
     /// Parses an id such as `3f1c…-…`, which has 32 hexadecimal digits.
     pub(crate) fn parse(id: &str) -> Option<Self> {
         let digits: String = id.chars().filter(char::is_ascii_hexdigit).collect();
-        let number = u128::from_str_radix(&digits, 16).ok().filter(|_| digits.len() == 32)?;
+        if digits.len() != 32 {
+            return None;
+        }
+        let number = u128::from_str_radix(&digits, 16).ok()?;
         Some(Self(number.to_be_bytes()))
     }
 }

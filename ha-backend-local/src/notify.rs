@@ -161,13 +161,12 @@ impl Listener {
             log::warn!(%error, "no inotify for the local store, so this process polls it every {POLL_INTERVAL_FAST:?}; raise \
                 fs.inotify.max_user_instances");
         });
-        let (heard, missing, replaced) = Default::default();
         Self {
             folder: folder.to_owned(),
             instance: instance.ok(),
-            heard,
-            missing,
-            replaced,
+            heard: BTreeMap::new(),
+            missing: BTreeSet::new(),
+            replaced: BTreeSet::new(),
             has_warned: false,
         }
     }

@@ -202,7 +202,10 @@ where
             Some(error) => Err(error),
             None => self.done.unwrap_or_else(|| Err(refused())),
         };
-        if let (Err(Ok(result)), Some(on_abandoned)) = (self.answer.send(result), &self.on_abandoned) {
+        let sent = self.answer.send(result);
+        if let Err(Ok(result)) = sent
+            && let Some(on_abandoned) = &self.on_abandoned
+        {
             on_abandoned(result);
         }
     }
@@ -257,7 +260,9 @@ impl<T> Drop for Reply<T> {
     /// Hands a result that has arrived unread to `on_abandoned`.
     fn drop(&mut self) {
         self.receiver.close();
-        if let (Some(on_abandoned), Ok(Ok(result))) = (&self.on_abandoned, self.receiver.try_recv()) {
+        if let Ok(Ok(result)) = self.receiver.try_recv()
+            && let Some(on_abandoned) = &self.on_abandoned
+        {
             on_abandoned(result);
         }
     }

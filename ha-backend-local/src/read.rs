@@ -109,7 +109,8 @@ pub(crate) fn page(
 pub(crate) fn sessions(connection: &Connection, namespace: &Name) -> Result<Vec<OpenSession>, Failure> {
     let sql = "SELECT number, node FROM sessions WHERE coalesce(( \
         SELECT substr(place, 1, length(?1)) = ?1 FROM entries WHERE owner = number LIMIT 1), TRUE)";
-    let (mut statement, mut sessions) = (connection.prepare_cached(sql)?, Vec::new());
+    let mut statement = connection.prepare_cached(sql)?;
+    let mut sessions = Vec::new();
     let mut rows = statement.query([Place::beginning(namespace, &[]).as_bytes()])?;
     while let Some(row) = rows.next()? {
         sessions.push(OpenSession::new(SessionNumber(row.get(0)?).id()?, row.get::<_, String>(1)?));

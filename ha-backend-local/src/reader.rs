@@ -158,7 +158,7 @@ impl Reader {
             self.listener.poll_interval().min(self.peers.until_next().unwrap_or(Duration::MAX))
         };
         let mut sources = vec![PollFd::from_borrowed_fd(self.shared.reads.descriptor(), PollFlags::IN)];
-        let bell = self.listener.descriptor().filter(|_| !self.is_backing_off);
+        let bell = if self.is_backing_off { None } else { self.listener.descriptor() };
         sources.extend(bell.map(|bell| PollFd::from_borrowed_fd(bell, PollFlags::IN)));
         let first_peer = sources.len();
         sources.extend(self.peers.descriptors().map(|peer| PollFd::from_borrowed_fd(peer, PollFlags::IN)));
@@ -219,7 +219,8 @@ impl Reader {
             shared.dispatcher.put_snapshot(watch, entries, position);
         }
         transaction.commit()?;
-        (self.database.seen, self.caught_up) = (Some(state), now);
+        self.database.seen = Some(state);
+        self.caught_up = now;
         Ok(dispatched)
     }
 }

@@ -71,7 +71,8 @@ impl LocalSession {
     ) -> Self {
         let context = Arc::new(context);
         let session_key = store.shared.register(lease.as_ref().map(|lease| lease.number), &context);
-        let (shared, store) = (Arc::downgrade(&store.shared), Mutex::new(Some(store)));
+        let shared = Arc::downgrade(&store.shared);
+        let store = Mutex::new(Some(store));
         Self { store, shared, capabilities, context, namespace, session_key, lease }
     }
 
@@ -187,7 +188,8 @@ impl LocalSession {
     /// Handles a commit whose caller has stopped waiting: it deletes the session-owned entries that
     /// the commit created.
     fn undo(&self, txn: &Txn) -> OnAbandoned<Outcome> {
-        let (shared, namespace) = (Weak::clone(&self.shared), self.namespace.clone());
+        let shared = Weak::clone(&self.shared);
+        let namespace = self.namespace.clone();
         let is_owned = |operation: &Operation| matches!(operation, Operation::Create { owned: true, .. });
         let owned: Vec<bool> = txn.operations().iter().map(is_owned).collect();
         Arc::new(move |outcome: Outcome| {
@@ -198,7 +200,10 @@ impl LocalSession {
                 .filter(|(_, owned)| **owned)
                 .filter_map(|(stamp, _)| stamp)
                 .collect();
-            let Some(shared) = shared.upgrade().filter(|_| !created.is_empty()) else { return };
+            if created.is_empty() {
+                return;
+            }
+            let Some(shared) = shared.upgrade() else { return };
             let namespace = namespace.clone();
             let undo = move |transaction: &mut WriteTxn<'_>| transaction.undo(&namespace, &created);
             // A refusal does no harm: if the store is over, so is the session.
@@ -210,7 +215,10 @@ impl LocalSession {
     async fn end(&self, shared: Arc<Shared>) -> Result<(), Error> {
         let was_over = self.is_over();
         shared.unregister(self.session_key, EndReason::Closed);
-        let Some(Lease { number, .. }) = self.lease.clone().filter(|_| !was_over) else { return Ok(()) };
+        if was_over {
+            return Ok(());
+        }
+        let Some(Lease { number, .. }) = self.lease.clone() else { return Ok(()) };
         let answer = shared.writes.submit(CLOSE, move |transaction| transaction.end_session(number), None);
         // A store that is over has no sessions.
         let Ok(answer) = answer else { return Ok(()) };
@@ -252,14 +260,16 @@ impl SessionProtocol for LocalSession {
 
     async fn commit(self: &Arc<Self>, txn: Txn) -> Result<Outcome, Error> {
         let number = self.lease().number;
-        let (namespace, undo) = (self.namespace.clone(), self.undo(&txn));
+        let namespace = self.namespace.clone();
+        let undo = self.undo(&txn);
         let is_lasting = txn.is_lasting();
         let run = move |transaction: &mut WriteTxn<'_>| transaction.commit(number, &namespace, &txn);
         self.write(COMMIT, is_lasting, run, Some(undo)).await
     }
 
     async fn list(self: &Arc<Self>, collection: &Collection, page: Page) -> Result<Listing, Error> {
-        let (place, collection) = (Place::of(&self.namespace, collection), collection.clone());
+        let place = Place::of(&self.namespace, collection);
+        let collection = collection.clone();
         self.read_alive(move |connection, revision, lineage| {
             let (entries, more) = read::page(connection, &place, &collection, &page)?;
             Ok(Listing::new(entries, more, revision, lineage))
@@ -388,8 +398,9 @@ struct Watch {
 impl Watch {
     /// Watches `target` for `session`.
     fn open(session: &LocalSession, target: WatchTarget) -> Self {
-        let Some(shared) = session.shared.upgrade().filter(|_| !session.is_over()) else {
-            return Self { shared: Weak::new(), id: None };
+        let shared = match session.shared.upgrade() {
+            Some(shared) if !session.is_over() => shared,
+            _ => return Self { shared: Weak::new(), id: None },
         };
         let place = match &target {
             WatchTarget::Entry(key) => Place::of(&session.namespace, key.collection()),

@@ -201,7 +201,8 @@ impl<'a> WriteTxn<'a> {
             let found = read::incarnation(self.connection, &place, stamp.key().name())?;
             if let Some(found) = found.filter(|found| found.created == keys::signed(stamp.created())) {
                 self.state.revision += 1;
-                let (revision, name) = (self.state.revision, stamp.key().name());
+                let revision = self.state.revision;
+                let name = stamp.key().name();
                 self.delete(&place, name)?;
                 changes::note(
                     self.connection,
@@ -254,7 +255,8 @@ impl<'a> WriteTxn<'a> {
         operation: &Operation,
     ) -> Result<Option<Stamp>, Failure> {
         let place = Place::of(namespace, operation.key().collection());
-        let (name, revision) = (operation.key().name(), self.state.revision);
+        let name = operation.key().name();
+        let revision = self.state.revision;
         match operation {
             Operation::Create { key, value, owned, .. } => {
                 self.connection

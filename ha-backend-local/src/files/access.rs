@@ -48,7 +48,8 @@ pub(crate) fn copy_access(file: &File, model: &Path) {
 }
 
 fn try_copy_access(file: &File, model: &Path) -> io::Result<()> {
-    let (now, model) = (file.metadata()?, fs::metadata(model)?);
+    let now = file.metadata()?;
+    let model = fs::metadata(model)?;
     if now.uid() != model.uid() && geteuid().is_root() {
         fchown(file, Some(model.uid()), None)?;
     }

@@ -103,7 +103,8 @@ impl Peers {
     pub(crate) fn reload(&mut self, connection: &Connection, revision: i64) -> Result<(), Failure> {
         let mut statement = connection.prepare_cached("SELECT number, ttl, process FROM sessions")?;
         let mut rows = statement.query([])?;
-        let (mut processes, mut sessions) = (BTreeMap::new(), BTreeMap::new());
+        let mut processes = BTreeMap::new();
+        let mut sessions = BTreeMap::new();
         while let Some(row) = rows.next()? {
             let number = SessionNumber(row.get(0)?);
             let ttl = Duration::from_nanos(row.get::<_, i64>(1)?.cast_unsigned());
@@ -115,7 +116,8 @@ impl Peers {
                 processes.insert(process, peer);
             }
         }
-        (self.processes, self.sessions) = (processes, sessions);
+        self.processes = processes;
+        self.sessions = sessions;
         for (session_key, number) in self.shared.own_sessions() {
             // A session that was opened after `revision` cannot be in the rows yet.
             if number.0 <= revision && !self.sessions.contains_key(&number) {
@@ -152,7 +154,8 @@ impl Peers {
         if (due.is_empty() && dead.is_empty()) || self.in_flight.swap(true, Ordering::AcqRel) {
             return;
         }
-        let (shared, in_flight) = (Arc::clone(&self.shared), InFlight(Arc::clone(&self.in_flight)));
+        let shared = Arc::clone(&self.shared);
+        let in_flight = InFlight(Arc::clone(&self.in_flight));
         let end = move |transaction: &mut WriteTxn<'_>| {
             let _until_it_is_over = &in_flight;
             dead.iter().try_for_each(|process| transaction.end_process(process))?;
@@ -216,9 +219,10 @@ impl Peers {
         let unknown = Peer { descriptor: None, is_dead: Cell::new(false), served: None };
         let Some((process, served)) = processes_of(text) else { return unknown };
         let pid = process.pid.and_then(|pid| i32::try_from(pid).ok()).and_then(Pid::from_raw);
-        let Some(pid) = pid.filter(|_| process.shares_pids_with(&self.shared.process)) else {
+        let Some(pid) = pid else { return unknown };
+        if !process.shares_pids_with(&self.shared.process) {
             return unknown;
-        };
+        }
         // The descriptor is opened before the identity is checked. The start time then exposes a
         // process that has reused the pid.
         let descriptor = pidfd_open(pid, PidfdFlags::empty()).ok();

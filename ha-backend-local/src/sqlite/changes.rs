@@ -42,7 +42,8 @@ impl Changes {
         let sql = "SELECT place, name, created FROM changes WHERE revision > ?1 ORDER BY revision";
         let mut statement = connection.prepare_cached(sql)?;
         let mut rows = statement.query([since])?;
-        let (mut changes, mut count) = (Self::default(), 0);
+        let mut changes = Self::default();
+        let mut count = 0;
         while let Some(row) = rows.next()? {
             let place = Place::from_bytes(row.get(0)?);
             if !is_watched(&place) {
