@@ -121,10 +121,12 @@ impl Dialer {
             return Ok(());
         }
         if chosen.probe.witness.is_empty() {
-            let stalled = chosen.probe.restoring.is_some();
+            let was_restoring = chosen.probe.restoring.is_some();
             chosen.probe = self.install(operation, &mut chosen.connection).await?;
-            // Otherwise this process has yet to wait for the restore that it finds now.
-            chosen.probe.restoring.take_if(|_| !stalled);
+            if !was_restoring {
+                // This process has yet to wait for the restore that it finds now.
+                chosen.probe.restoring = None;
+            }
         }
         self.servers.has_seen_store.store(true, Ordering::Relaxed);
         let probe = &chosen.probe;
@@ -211,7 +213,9 @@ impl Dialer {
 
     /// Connects to each address of each host, and changes nothing.
     pub(crate) async fn visit(&self, operation: &'static str) -> Result<Found, Error> {
-        let (mut writable, mut read_only, mut errors) = (Vec::<Candidate>::new(), Vec::new(), Vec::new());
+        let mut writable = Vec::<Candidate>::new();
+        let mut read_only = Vec::new();
+        let mut errors = Vec::new();
         for answer in self.ask_servers(operation).await? {
             match answer {
                 Ok(Candidate { connection, probe }) if probe.is_read_only => {
@@ -238,7 +242,8 @@ impl Dialer {
         let MysqlConfig { endpoints, connect_timeout, .. } = &*self.servers.config;
         let password = self.password(operation).await?;
         let resolved = join_all(endpoints.iter().map(|endpoint| self.addresses(operation, endpoint))).await;
-        let (mut questions, mut answers) = (Vec::new(), Vec::new());
+        let mut questions = Vec::new();
+        let mut answers = Vec::new();
         for (endpoint, addresses) in endpoints.iter().zip(resolved) {
             let ask = |address: Option<SocketAddr>| {
                 let server = address.map_or_else(|| endpoint.to_string(), |address| address.to_string());

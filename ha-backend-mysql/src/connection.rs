@@ -118,7 +118,9 @@ impl Connector {
         let Target { endpoint, address, password } = target;
         let MysqlConfig { tls, user, database, connect_timeout, .. } = &*self.config;
         let (client, path);
-        let way = if let (Endpoint::Host { name, .. }, Some(address)) = (endpoint, *address) {
+        let way = if let Endpoint::Host { name, .. } = endpoint
+            && let Some(address) = *address
+        {
             client = tls.for_connection().map_err(|error| {
                 Error::new(ErrorKind::Denied, operation).on(error.subject()).because(error.reason())
             })?;

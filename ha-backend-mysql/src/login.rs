@@ -124,7 +124,8 @@ impl Login<'_> {
         let mut server = Packets::new(stream);
         let (greeting, offers_tls) = read_greeting(&mut server).await?;
         let (library, mut response) = relay.greet(&greeting).await?;
-        let (Some(client), true) = (client, offers_tls) else {
+        let client = if offers_tls { client } else { None };
+        let Some(client) = client else {
             if !self.tls.is_optional() {
                 let reason = "the url asks for TLS, and the server has none".to_owned();
                 return Err(decline(server.boxed(), &response, reason).await);

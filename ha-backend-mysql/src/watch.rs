@@ -295,7 +295,9 @@ impl Poller {
                 Some(name) => entries.get(name).map(change).into_iter().collect(),
                 None => entries.values().map(change).collect(),
             };
-            if let (Some(_), Some(change)) = (name, changes.first()) {
+            if name.is_some()
+                && let Some(change) = changes.first()
+            {
                 watch.exists.store(matches!(change, Change::Put(_)), Ordering::Relaxed);
             }
             has_changes |= !changes.is_empty();
