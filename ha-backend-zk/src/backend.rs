@@ -166,7 +166,8 @@ impl ZkBackend {
         let ttl = request.ttl.map(|_| granted);
         self.check_grant(wanted, ttl)?;
         let id = SessionId::parse(&session_text(connection.session()))?;
-        let (marker, record) = (layout.marker(id.as_str()), session_record(&request.node, granted));
+        let marker = layout.marker(id.as_str());
+        let record = session_record(&request.node, granted);
         let preparing = async {
             let proving = async {
                 let Some(ttl) = ttl else { return Ok::<_, Failure>(None) };

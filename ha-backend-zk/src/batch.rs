@@ -88,9 +88,8 @@ impl SessionInner {
             let epoch = connection.state().epoch;
             parts.iter().all(|part| part.connection_epoch == epoch)
         });
-        let (Some(connection), Some(first)) = (connection, parts.first()) else {
-            return lengths.iter().map(|_| None).collect();
-        };
+        let Some(first) = parts.first() else { return Vec::new() };
+        let Some(connection) = connection else { return lengths.iter().map(|_| None).collect() };
         let mark = Arc::new(first.mark.renamed(self.next_operation()));
         let steps = join(parts.into_iter().map(|part| part.steps), mark.step());
         let results = tokio::select! {
@@ -107,7 +106,8 @@ impl SessionInner {
 /// Joins `requests` into one, in which `mark` replaces their own marks. Equal checks of the marker
 /// become one. Checks of different versions all stay, so the server refuses such a batch.
 fn join(requests: impl Iterator<Item = Vec<Step>>, mark: Step) -> Vec<Step> {
-    let (mut checks, mut changes) = (Vec::new(), Vec::new());
+    let mut checks = Vec::new();
+    let mut changes = Vec::new();
     for mut steps in requests {
         steps.pop();
         changes.extend(steps.drain(1..));

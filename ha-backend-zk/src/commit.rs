@@ -244,7 +244,9 @@ impl SessionInner {
         if !lock(&self.created_op_slots).contains(&op_slot.number()) {
             needed.push((op_slot_path, CreateMode::Ephemeral));
         }
-        let (mut entries, mut collections, mut unlisted) = (Vec::new(), Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut collections = Vec::new();
+        let mut unlisted = Vec::new();
         for (at, read) in plan.txn().reads().iter().enumerate() {
             match read.page.order() {
                 Order::Only { name } => entries.push(self.layout.entry(&read.collection.key(name.clone()))),
@@ -331,7 +333,8 @@ impl SessionInner {
         revision: u64,
         Reads { unlisted, mut collections, entries }: Reads,
     ) -> Result<Vec<Listing>, Failure> {
-        let (mut entries, mut listings) = (entries?, Vec::new());
+        let mut entries = entries?;
+        let mut listings = Vec::new();
         for (at, page) in pages(plan, revision).into_iter().enumerate() {
             if unlisted.contains(&at) {
                 listings.push(Box::pin(self.unlisted_page(connection, &page)).await?);

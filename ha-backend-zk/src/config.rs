@@ -115,7 +115,9 @@ impl ZkConfig {
             options.choice("release", &[("sound", false), ("any", true)])? == Some(true);
         config.forget_after = options.duration("forget_after")?.unwrap_or(DEFAULT_FORGET_AFTER);
         if url.scheme().is_tls() {
-            let (ca, certificate, key) = (options.path("ca"), options.path("cert"), options.path("key"));
+            let ca = options.path("ca");
+            let certificate = options.path("cert");
+            let key = options.path("key");
             config = config.tls(ZkTls { ca, certificate, key })?;
         }
         config.access = options.choice("acl", &[("open", Access::Open), ("creator", Access::Creator)])?;
@@ -246,7 +248,8 @@ impl ZkConfig {
         }
         #[cfg(feature = "kerberos")]
         {
-            let (service, host) = (parts[0].to_owned(), parts.get(1).map(|host| (*host).to_owned()));
+            let service = parts[0].to_owned();
+            let host = parts.get(1).map(|host| (*host).to_owned());
             Self { login: Login::Kerberos { service, host }, ..self }.zookeeper_client()
         }
         #[cfg(not(feature = "kerberos"))]

@@ -190,12 +190,8 @@ impl Detail {
     /// The detail of `stamp`. A stamp of another backend counts as one of a persistent entry that
     /// was never modified.
     pub(crate) fn of(stamp: &Stamp) -> Self {
-        let bytes = stamp.detail();
-        let (Some(version), Some(owner), Some(companion)) =
-            (bytes.get(..4), bytes.get(4..HEAD), bytes.get(HEAD..))
-        else {
-            return Self::default();
-        };
+        let Some((head, companion)) = stamp.detail().split_at_checked(HEAD) else { return Self::default() };
+        let (version, owner) = head.split_at(4);
         Self {
             version: version.try_into().map_or(0, i32::from_be_bytes),
             owner: owner.try_into().map_or(0, i64::from_be_bytes),

@@ -41,7 +41,8 @@ impl MoveHooks for Hooks {
 
 impl Hooks {
     async fn read_markers(&self) -> Result<Vec<OpenSession>, Failure> {
-        let (session, parent) = (&self.0, self.0.layout.markers());
+        let session = &self.0;
+        let parent = self.0.layout.markers();
         let connection = session.verified().await?;
         let ids =
             session.fresh(&connection, false, connection.children(&parent)).await?.unwrap_or_default().names;

@@ -205,8 +205,10 @@ impl Plan {
                 && operation.key().collection() == &read.collection
         };
         let path = layout.entry(self.txn.operations().iter().find(is_own_entry)?.key());
-        let (queue, name) =
-            path.rsplit_once('/').filter(|_| !matches!(read.page.order(), Order::Only { .. }))?;
+        if matches!(read.page.order(), Order::Only { .. }) {
+            return None;
+        }
+        let (queue, name) = path.rsplit_once('/')?;
         Some(Entered { queue: queue.to_owned(), name: name.to_owned() })
     }
 
@@ -215,7 +217,8 @@ impl Plan {
     /// That holds if it only creates or deletes one small entry that the session owns under a unique
     /// name, as a lock does. The tokens of one lock then still grow strictly.
     pub(crate) fn batchable_in(&self) -> Option<&Collection> {
-        let ([operation], [(_, step)]) = (self.txn.operations(), self.steps.as_slice()) else { return None };
+        let [operation] = self.txn.operations() else { return None };
+        let [(_, step)] = self.steps.as_slice() else { return None };
         // A guard would be a second step, and so would the companion of a reusable name.
         let is_own = self.owned_bytes > 0 || self.released_bytes > 0;
         (is_own && step.bytes() <= BATCHED_BYTES_MAX).then(|| operation.key().collection())

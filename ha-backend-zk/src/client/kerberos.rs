@@ -24,7 +24,8 @@ pub(super) async fn login(
     server: &Server,
 ) -> Result<GssapiSaslOptions, ConnectError> {
     let host = host.unwrap_or_else(|| host_of(&server.name).trim_matches(['[', ']']));
-    let (service, host) = (service.to_owned(), host.to_owned());
+    let service = service.to_owned();
+    let host = host.to_owned();
     let getting = tokio::task::spawn_blocking(move || {
         get_ticket(&service, &host).map(|()| SaslOptions::gssapi().with_username(service).with_hostname(host))
     });

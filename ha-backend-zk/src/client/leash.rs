@@ -194,7 +194,9 @@ impl Leash {
         let is_connected = self.task.is_some();
         let (step, error) = match result {
             Some(Ok((reply, forwarder))) => {
-                self.forwarders.extend(forwarder.filter(|_| is_connected));
+                if is_connected {
+                    self.forwarders.extend(forwarder);
+                }
                 return Poll::Ready(Ok(reply));
             }
             Some(Err(zk::MultiWriteError::OperationFailed { index, source })) => (Some(index), source),
@@ -225,7 +227,8 @@ impl Spawn for TaskCatcher {
 async fn catch_task(
     connecting: impl Future<Output = Result<zk::Client, zk::Error>>,
 ) -> Result<(zk::Client, BoxFuture<'static, ()>), ConnectError> {
-    let (catcher, mut connecting) = (TaskCatcher::default(), pin!(connecting));
+    let catcher = TaskCatcher::default();
+    let mut connecting = pin!(connecting);
     let client = poll_fn(|cx| {
         let _scope = spawns_core::enter(&catcher);
         match catch_unwind(AssertUnwindSafe(|| connecting.as_mut().poll(cx))) {
@@ -466,7 +469,9 @@ pub(crate) fn load_tls(files: &TlsFiles, operation: &'static str) -> Result<zk::
     if let Some(ca) = &files.ca {
         options = options.with_pem_ca(&read(ca)?).map_err(|error| unusable(ca, &error))?;
     }
-    if let (Some(certificate), Some(key)) = (&files.certificate, &files.key) {
+    if let Some(certificate) = &files.certificate
+        && let Some(key) = &files.key
+    {
         let identified = options.with_pem_identity(&read(certificate)?, &read(key)?);
         options = identified.map_err(|error| unusable(certificate, &error))?;
     }

@@ -69,7 +69,9 @@ impl Settings {
 
     /// Notes that a server has accepted the login. With `digest` that says nothing.
     pub(super) fn logged_in(&self) {
-        if let (Login::Sasl(..), Some(rotation)) = (&self.login, &self.rotation) {
+        if matches!(self.login, Login::Sasl(..))
+            && let Some(rotation) = &self.rotation
+        {
             rotation.source.accepted();
         }
     }
@@ -87,7 +89,8 @@ impl Settings {
     /// Makes a denied request transient, if the session has an outdated digest. Its renewals are
     /// denied too, so a session with the new one follows.
     pub(super) async fn of_request(&self, failure: Failure) -> Failure {
-        if let (FailureKind::Denied, Login::Digest(_, used)) = (failure.kind, &self.login)
+        if failure.kind == FailureKind::Denied
+            && let Login::Digest(_, used) = &self.login
             && self.current_password().await.is_some_and(|current| current.expose() != used.expose())
         {
             return Failure::new(FailureKind::Refused, failure)

@@ -123,7 +123,7 @@ impl Connection {
             is_last_there = failure.is_none();
             first_failure = first_failure.or(failure);
         }
-        first_failure.filter(|_| !is_last_there).map_or(Ok(()), Err)
+        if is_last_there { Ok(()) } else { first_failure.map_or(Ok(()), Err) }
     }
 
     /// Replaces the data of a node that is in this version.

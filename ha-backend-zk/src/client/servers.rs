@@ -264,7 +264,8 @@ impl Servers {
         let give_up = patience.map(|patience| Instant::now() + patience);
         let silence = self.settings.silence_of(handshake.ttl);
         let limit = || give_up.map_or(silence, |give_up| silence.min(give_up - Instant::now()));
-        let (mut failures, mut last) = (Vec::new(), Vec::new());
+        let mut failures = Vec::new();
+        let mut last = Vec::new();
         for name in &self.names {
             let servers = settings.resolve(name, limit()).await.unwrap_or_else(|failure| {
                 failures.push(failure);

@@ -117,7 +117,9 @@ struct UnwatchGuard {
 
 impl Drop for UnwatchGuard {
     fn drop(&mut self) {
-        if let (Some(path), Some(commands)) = (self.path.take(), self.commands.upgrade()) {
+        if let Some(path) = self.path.take()
+            && let Some(commands) = self.commands.upgrade()
+        {
             // A session that is over has no watches.
             commands.send(Command::Unwatch(self.scope, path)).ok();
         }

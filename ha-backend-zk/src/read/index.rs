@@ -51,7 +51,8 @@ impl Indexes {
 
     /// Counts a listing of a large collection. Returns whether that should get an index now.
     pub(super) fn note_listing(&self, path: &str) -> bool {
-        let (now, mut listings) = (Instant::now(), lock(&self.listings));
+        let now = Instant::now();
+        let mut listings = lock(&self.listings);
         listings.retain(|(_, at)| now < *at + OFTEN_WITHIN);
         listings.push((path.to_owned(), now));
         listings.iter().filter(|(other, _)| other == path).count().is_multiple_of(OFTEN)
@@ -78,17 +79,17 @@ impl SessionInner {
             tokio::join!(biased; connection.watch_tree(path), connection.children(path));
         // Events from before the listing do no harm, because the last event of a name decides.
         let names = children?.unwrap_or_default().names.iter().filter_map(|node| keys::name(node)).collect();
-        let (created, forgotten, idle_upkeeps, events) = Default::default();
         let index = Index {
             path: path.to_owned(),
             watcher: watcher?,
             names,
-            created,
-            forgotten,
-            idle_upkeeps,
-            events,
+            created: VecDeque::new(),
+            forgotten: 0,
+            idle_upkeeps: 0,
+            events: 0,
         };
-        let (index, mut all) = (Arc::new(Mutex::new(index)), lock(&self.indexes.all));
+        let index = Arc::new(Mutex::new(index));
+        let mut all = lock(&self.indexes.all);
         all.retain(|_, index| index.strong_count() > 0);
         all.insert(path.to_owned(), Arc::downgrade(&index));
         drop(all);
@@ -123,7 +124,8 @@ impl Index {
 
     /// The names behind `after`, in order.
     pub(super) fn names(&mut self, after: Option<&Name>) -> impl Iterator<Item = &Name> {
-        (self.idle_upkeeps, self.events) = (0, 0);
+        self.idle_upkeeps = 0;
+        self.events = 0;
         self.names.range::<Name, _>((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded))
     }
 
@@ -136,7 +138,10 @@ impl Index {
     /// index cannot tell.
     pub(super) fn created_since(&mut self, creations: usize) -> Option<Vec<String>> {
         let is_current = self.catch_up();
-        let known = creations.checked_sub(self.forgotten).filter(|_| is_current)?;
+        if !is_current {
+            return None;
+        }
+        let known = creations.checked_sub(self.forgotten)?;
         Some(self.created.range(known..).cloned().collect())
     }
 

@@ -52,7 +52,8 @@ impl SessionInner {
         page: &CollectionPage,
     ) -> Result<CollectionNames, Failure> {
         let connection = self.verified().await?;
-        let (baseline, path) = (self.seen(), self.layout.collections());
+        let baseline = self.seen();
+        let path = self.layout.collections();
         let children = self.fresh(&connection, false, connection.children(&path)).await?.unwrap_or_default();
         connection.confirm()?;
         let found = children.names.iter().filter_map(|node| page.following(&keys::segments(node)?).cloned());
@@ -66,7 +67,8 @@ impl SessionInner {
         let connection = self.verified().await?;
         let path = self.layout.collection(page.collection());
         let listing = if let Some(name) = page.only() {
-            let (baseline, path) = (self.seen(), keys::below(&path, name));
+            let baseline = self.seen();
+            let path = keys::below(&path, name);
             let node = self.fresh(&connection, page.is_relaxed(), connection.get(&path)).await?;
             node.iter().for_each(|node| self.saw(node.stat.modified));
             page.single_listing(node.as_ref(), baseline, self.current_lineage())
@@ -151,7 +153,8 @@ impl SessionInner {
                 wanted.shorten();
             }
             // The collection's own node has the transaction of the last deletion.
-            let (baseline, mut paths) = (self.seen(), paths(path, &wanted.names));
+            let baseline = self.seen();
+            let mut paths = paths(path, &wanted.names);
             paths.push(path.to_owned());
             let mut reading = connection.read(paths, None).await?;
             let changed = reading.nodes.pop().flatten().map_or(0, |node| node.stat.children_changed);
@@ -263,7 +266,8 @@ pub(crate) async fn read_nodes(
 
 /// Splits `paths` into requests that a server takes.
 fn requests(paths: Vec<String>) -> Vec<Vec<String>> {
-    let (mut requests, mut bytes) = (Vec::<Vec<String>>::new(), 0);
+    let mut requests = Vec::<Vec<String>>::new();
+    let mut bytes = 0;
     for path in paths {
         let size = path.len() + OVERHEAD;
         match requests.last_mut() {

@@ -89,7 +89,10 @@ impl ChildrenCache {
     /// Forgets these entries of the collection at `path`.
     pub(crate) fn forget(&self, path: &str, gone: impl Iterator<Item = (Name, u64)>) {
         let gone: Vec<(Name, u64)> = gone.collect();
-        if let Some(children) = lock(&self.0).get_mut(path).filter(|_| !gone.is_empty()) {
+        if gone.is_empty() {
+            return;
+        }
+        if let Some(children) = lock(&self.0).get_mut(path) {
             children.aged.retain(|aged| !gone.contains(aged));
         }
     }

@@ -162,12 +162,14 @@ impl Watch {
                 None => return Ok(Some(self.snapshot())),
             },
         };
-        let (revision, lineage) = (Revision::new(self.view.revision()), self.session.current_lineage());
+        let revision = Revision::new(self.view.revision());
+        let lineage = self.session.current_lineage();
         Ok((!changes.is_empty()).then_some(WatchEvent::Changed { changes, revision, lineage }))
     }
 
     fn snapshot(&self) -> WatchEvent {
-        let (revision, lineage) = (Revision::new(self.view.revision()), self.session.current_lineage());
+        let revision = Revision::new(self.view.revision());
+        let lineage = self.session.current_lineage();
         WatchEvent::Snapshot { entries: self.view.entries(), revision, lineage }
     }
 }

@@ -51,7 +51,8 @@ impl TreeWatch {
         if !has_marker? {
             return Err(session.lose_marker());
         }
-        let (dirty, done) = (Arc::new(Dirty::default()), CancellationToken::new());
+        let dirty = Arc::new(Dirty::default());
+        let done = CancellationToken::new();
         let listening =
             done.clone().run_until_cancelled_owned(listen(watcher, path.clone(), Arc::clone(&dirty)));
         session.context.spawn("zk-watch", async move { _ = listening.await });
@@ -69,7 +70,8 @@ impl TreeWatch {
         self.dirty.wait().await;
         let connection = connection_of(session)?;
         let baseline = session.rollback.revision();
-        let (mut names, mut found) = (BTreeSet::new(), Vec::new());
+        let mut names = BTreeSet::new();
+        let mut found = Vec::new();
         for round in 1..=ROUNDS_MAX {
             match self.dirty.take() {
                 Some(Changed::Anything) => {

@@ -310,14 +310,18 @@ impl Decoder {
 
     /// The kind of the next part of a transaction or of a multi-read.
     fn part(&mut self) -> Result<i32, Failure> {
-        let (kind, is_end, _code) = (self.int()?, self.flag()?, self.int()?);
+        let kind = self.int()?;
+        let is_end = self.flag()?;
+        let _code = self.int()?;
         if is_end { Err(Failure::incomplete()) } else { Ok(kind) }
     }
 
     fn schemes(&mut self) -> Result<Vec<String>, Malformed> {
         let mut schemes = Vec::new();
         for _ in 0..self.int()? {
-            let (_rights, scheme, _id) = (self.int()?, self.text()?, self.bytes()?);
+            let _rights = self.int()?;
+            let scheme = self.text()?;
+            let _id = self.bytes()?;
             schemes.push(scheme);
         }
         Ok(schemes)
@@ -371,8 +375,10 @@ impl Decoder {
     }
 
     fn stat(&mut self) -> Result<Stat, Malformed> {
-        let (created, modified) = (self.long()?, self.long()?);
-        let (_created_at, modified_at) = (self.long()?, self.long()?);
+        let created = self.long()?;
+        let modified = self.long()?;
+        let _created_at = self.long()?;
+        let modified_at = self.long()?;
         let version = self.int()?;
         let _other_versions = (self.int()?, self.int()?);
         let owner = self.long()?;

@@ -91,7 +91,9 @@ impl Transport for OwnTransport {
         }
         socket.write(&jute::handshake(&credentials, handshake.ttl)).await?;
         let mut answer = socket.next_greeting().await?;
-        let (_version, granted, session) = (answer.int()?, answer.int()?, answer.long()?);
+        let _version = answer.int()?;
+        let granted = answer.int()?;
+        let session = answer.long()?;
         let password = answer.bytes()?;
         if granted <= 0 || session == 0 {
             return Err(ConnectError::SessionOver);
@@ -208,7 +210,9 @@ impl OwnTransport {
 
     /// Handles one message of the server.
     fn handle(&mut self, mut answer: Decoder) -> io::Result<Option<Incoming>> {
-        let (number, transaction, status) = (answer.int()?, answer.long()?, answer.int()?);
+        let number = answer.int()?;
+        let transaction = answer.long()?;
+        let status = answer.int()?;
         self.credentials.seen = self.credentials.seen.max(transaction);
         if number == EVENT_NUMBER {
             if let (Some(kind), path) = answer.event()? {
@@ -384,7 +388,9 @@ impl Socket {
     async fn exchange(&mut self, message: Encoder, number: i32) -> Result<Decoder, ConnectError> {
         self.write(&message.numbered(number)).await?;
         let mut answer = self.next_greeting().await?;
-        let (answered, _transaction, status) = (answer.int()?, answer.long()?, answer.int()?);
+        let answered = answer.int()?;
+        let _transaction = answer.long()?;
+        let status = answer.int()?;
         if answered != number {
             return Err(Malformed.into());
         }

@@ -52,7 +52,8 @@ pub(crate) async fn close_remote_session(
     session: i64,
 ) -> RemoteClose {
     let settings = &settings.for_next_login().await;
-    let (mut servers, mut names) = (Vec::from_iter(known), settings.servers.iter());
+    let mut servers = Vec::from_iter(known);
+    let mut names = settings.servers.iter();
     let mut tried = BTreeSet::new();
     loop {
         for server in servers {
@@ -98,7 +99,9 @@ async fn close_in_one_write(
     messages.extend(jute::close().numbered(CLOSE_NUMBER));
     socket.write(&messages).await?;
     let mut greeting = socket.next_greeting().await?;
-    let (_version, _ttl, session) = (greeting.int(), greeting.int(), greeting.long());
+    let _version = greeting.int();
+    let _ttl = greeting.int();
+    let session = greeting.long();
     if session != Ok(credentials.session) {
         return Ok(RemoteClose::Refused);
     }
@@ -130,7 +133,9 @@ async fn close_after_login(settings: &Settings, server: &Server, credentials: Cr
 
 /// The number of the request that `answer` belongs to, and its error code or 0.
 fn number_and_status(mut answer: Decoder) -> (i32, i32) {
-    let (number, _transaction, status) = (answer.int(), answer.long(), answer.int());
+    let number = answer.int();
+    let _transaction = answer.long();
+    let status = answer.int();
     (number.unwrap_or(0), status.unwrap_or(0))
 }
 
