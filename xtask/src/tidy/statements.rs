@@ -1,4 +1,4 @@
-//! Checks that the core makes one assignment in a statement, and writes a condition as an `if`.
+//! Checks that the product makes one assignment in a statement, and writes a condition as an `if`.
 //!
 //! Tests are free.
 
@@ -9,10 +9,13 @@ use super::{Problem, Tree};
 /// The methods that take a condition on their argument.
 const FILTERS: [&str; 5] = ["filter", "take_if", "pop_if", "take_while", "retain"];
 
+/// The crates that are checked, besides the backends.
+const CRATES: [&str; 5] = ["ha-console", "ha-core", "ha-python", "ha-toolkit", "hactl"];
+
 pub(super) fn check(tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
-    for (file, source) in tree.rust("ha-core/src/") {
-        if is_test(&file.path) {
+    for (file, source) in tree.rust("") {
+        if !is_product(&file.path) || is_test(&file.path) {
             continue;
         }
         let code = source.code();
@@ -32,6 +35,11 @@ pub(super) fn check(tree: &Tree) -> Vec<Problem> {
         }
     }
     problems
+}
+
+fn is_product(path: &str) -> bool {
+    let Some((name, rest)) = path.split_once('/') else { return false };
+    rest.starts_with("src/") && (CRATES.contains(&name) || name.starts_with("ha-backend-"))
 }
 
 fn is_test(path: &str) -> bool {
@@ -89,9 +97,25 @@ mod tests {
     }
 
     #[test]
+    fn each_crate_of_the_product_is_checked() {
+        for name in
+            ["ha-backend-etcd", "ha-backend-zk", "ha-console", "ha-core", "ha-python", "ha-toolkit", "hactl"]
+        {
+            assert_eq!(count(&format!("{name}/src/a/b.rs"), "let (a, b) = (1, 2);"), 1, "{name}");
+        }
+    }
+
+    #[test]
     fn tests_and_other_crates_are_free() {
         let text = "let (a, b) = (1, 2);";
-        for path in ["ha-core/src/a/tests.rs", "ha-core/src/fuzz_test.rs", "hactl/src/a.rs"] {
+        for path in [
+            "ha-core/src/a/tests.rs",
+            "ha-core/src/fuzz_test.rs",
+            "hactl/tests/a.rs",
+            "ha-backend-zk/benches/a.rs",
+            "examples/src/a.rs",
+            "xtask/src/a.rs",
+        ] {
             assert_eq!(count(path, text), 0, "{path}");
         }
         assert_eq!(count("ha-core/src/a.rs", &format!("mod tests {{ {text} }}")), 0);
