@@ -91,7 +91,10 @@ impl PostgresBackend {
 
     fn namespace(&self, request: &SessionRequest) -> Arc<Namespace> {
         let new = || {
-            Arc::new(Namespace { history: Mutex::default(), lanes: request.runtime.random().cast_signed() })
+            Arc::new(Namespace {
+                history: Mutex::default(),
+                first_lock: request.runtime.random().cast_signed(),
+            })
         };
         let namespace =
             Arc::clone(lock(&self.namespaces).entry(request.namespace.clone()).or_insert_with(new));

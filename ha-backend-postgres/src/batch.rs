@@ -10,7 +10,7 @@ use crate::call::Call;
 use crate::error::{for_operation, malformed};
 use crate::keys::bigint;
 use crate::round::{Round, RoundResult, Verdict};
-use crate::session::{Lane, SessionInner, Turn};
+use crate::session::{CallKind, Checkout, SessionInner};
 use crate::txn::{self, Request};
 
 const COMMIT: &str = "commit";
@@ -83,11 +83,11 @@ impl Commits {
     async fn send_blocked(&self, session: &SessionInner, part: &Part) -> Reply {
         let waiting = within(&**session.context.runtime(), session.config().timeout, self.blocked.lock());
         let Some(_one_at_a_time) = waiting.await else { return Reply::Verdict(Verdict::Blocked) };
-        let turn = match session.turn_beside_requests(COMMIT, Lane::Fences).await {
-            Ok(turn) => turn,
+        let checkout = match session.check_out_concurrently(COMMIT, CallKind::Fences).await {
+            Ok(checkout) => checkout,
             Err(error) => return Reply::NotSent(error),
         };
-        let mut replies = send_call(session, turn, std::slice::from_ref(part), Fences::Wait).await;
+        let mut replies = send_call(session, checkout, std::slice::from_ref(part), Fences::Wait).await;
         replies.pop().unwrap_or_else(|| Reply::Failed(malformed(COMMIT, "it has no verdict")))
     }
 }
@@ -102,8 +102,8 @@ enum Fences {
 async fn send_batch(session: Arc<SessionInner>, batch: Vec<Part>) -> Vec<Reply> {
     let mut replies = Vec::with_capacity(batch.len());
     for parts in txn::calls(&batch, |part| &part.request) {
-        match session.turn(COMMIT).await {
-            Ok(turn) => replies.extend(send_call(&session, turn, parts, Fences::Try).await),
+        match session.check_out(COMMIT).await {
+            Ok(checkout) => replies.extend(send_call(&session, checkout, parts, Fences::Try).await),
             Err(error) => {
                 // The rest would each wait for a connection in vain.
                 replies.resize_with(batch.len(), || Reply::NotSent(for_operation(&error, COMMIT)));
@@ -115,7 +115,12 @@ async fn send_batch(session: Arc<SessionInner>, batch: Vec<Part>) -> Vec<Reply> 
 }
 
 /// Returns one reply for each of the `parts`.
-async fn send_call(session: &SessionInner, turn: Turn<'_>, parts: &[Part], fences: Fences) -> Vec<Reply> {
+async fn send_call(
+    session: &SessionInner,
+    checkout: Checkout<'_>,
+    parts: &[Part],
+    fences: Fences,
+) -> Vec<Reply> {
     let call = session.call(COMMIT, "commit_batch");
     let epoch = session.context.epoch();
     let generation = call.known.generation();
@@ -124,10 +129,10 @@ async fn send_call(session: &SessionInner, turn: Turn<'_>, parts: &[Part], fence
     let requests: Vec<&Request> =
         parts.iter().filter(|part| is_current(part)).map(|part| &*part.request).collect();
     let verdicts = if requests.is_empty() {
-        turn.pass();
+        checkout.give_back();
         Ok(Vec::new())
     } else {
-        decide(session, turn, call.with("waits", fences == Fences::Wait), epoch, &requests).await
+        decide(session, checkout, call.with("waits", fences == Fences::Wait), epoch, &requests).await
     };
     let mut verdicts = verdicts.map(Vec::into_iter);
     let reply = |part| match &mut verdicts {
@@ -142,7 +147,7 @@ async fn send_call(session: &SessionInner, turn: Turn<'_>, parts: &[Part], fence
 /// generation.
 async fn decide(
     session: &SessionInner,
-    turn: Turn<'_>,
+    checkout: Checkout<'_>,
     mut call: Call,
     epoch: u64,
     requests: &[&Request],
@@ -158,7 +163,7 @@ async fn decide(
         .with("epoch", bigint(epoch))
         .with("recipes", txn::distinct(requests, |request| &request.recipes))
         .with("rounds", rows);
-    let answer = turn.send::<Vec<RoundResult>>(call).await?;
+    let answer = checkout.send::<Vec<RoundResult>>(call).await?;
     if answer.body.is_empty() {
         session.context.learn_epoch(epoch, answer.status.epoch.max(epoch));
         return Ok(Vec::new());

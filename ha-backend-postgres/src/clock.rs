@@ -20,12 +20,12 @@ pub(crate) async fn read(session: &SessionInner) -> Result<ClockReading, Error> 
 }
 
 async fn attempt(session: &SessionInner) -> Result<ClockReading, Error> {
-    let turn = session.turn(OPERATION).await?;
+    let checkout = session.check_out(OPERATION).await?;
     // A standby has another clock.
     let query = format!("/* read the clock */ {}", session.in_schema(&on_primary(QUERY)));
-    let query = turn.connection().client.query_typed_one(&query, &[]);
-    let row = turn.connection().answer(OPERATION, session.config().timeout, query).await?;
-    turn.pass();
+    let query = checkout.connection().client.query_typed_one(&query, &[]);
+    let row = checkout.connection().answer(OPERATION, session.config().timeout, query).await?;
+    checkout.give_back();
     let micros = |column: usize| u64::try_from(row.try_get::<_, i64>(column).ok()?).ok();
     let no_times = || malformed(OPERATION, "it has no times");
     let started = micros(0).ok_or_else(no_times)?;

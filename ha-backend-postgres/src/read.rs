@@ -62,14 +62,14 @@ async fn send_batch(session: Arc<SessionInner>, batch: Vec<Request>) -> Vec<Resu
 
 /// Returns the pages of each request.
 async fn send_call(session: &SessionInner, requests: &[&Request]) -> Result<Vec<Vec<Listing>>, Error> {
-    let turn = session.turn(LIST).await?;
+    let checkout = session.check_out(LIST).await?;
     let mut call = session.call(LIST, "list_pages");
     let generation = call.known.generation();
     let scans = (1..).zip(requests.iter().flat_map(|request| &request.scans));
     let pages: Vec<_> = scans.map(|(tag, scan)| lock(&session.bounds).page(tag, scan, generation)).collect();
     call.work_sets = txn::distinct(requests, |request| &request.work_sets);
     let call = call.with("recipes", txn::distinct(requests, |request| &request.recipes)).with("pages", pages);
-    let Answer { lineage, body: Pages { revision, mut entries }, .. } = turn.send(call).await?;
+    let Answer { lineage, body: Pages { revision, mut entries }, .. } = checkout.send(call).await?;
     if lineage.generation() != generation {
         // The lower bounds of the pages may have hidden entries that a rollback has brought back.
         return Err(unavailable("the store is recovering; try again"));

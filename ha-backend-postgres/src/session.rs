@@ -35,12 +35,12 @@ const USUAL_TTL: Duration = Duration::from_secs(10);
 pub(crate) struct Namespace {
     pub(crate) history: Mutex<RollbackState>,
     /// The first of the advisory locks under which this process passes the barrier.
-    pub(crate) lanes: i64,
+    pub(crate) first_lock: i64,
 }
 
 /// The kinds of calls of a session. They wait for the disk side by side.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Lane {
+pub(crate) enum CallKind {
     Requests,
     Renewals,
     Watches,
@@ -66,8 +66,8 @@ pub(crate) struct SessionInner {
     first_survey: Mutex<Option<Survey>>,
     /// What the latest connection has told its server, until a call fails. Another one need not repeat it.
     introduced: Mutex<Option<Vec<String>>>,
-    /// Commits and reads take turns, so they need one connection together.
-    turns: tokio::sync::Mutex<()>,
+    /// Commits and reads run one at a time, so they need one connection together.
+    request_lock: tokio::sync::Mutex<()>,
 }
 
 /// Which receipts of commits the server has to keep.
@@ -80,10 +80,10 @@ pub(crate) struct Receipts {
 }
 
 /// A connection for one request. Without a success it is dropped.
-pub(crate) struct Turn<'a> {
+pub(crate) struct Checkout<'a> {
     session: &'a SessionInner,
     connection: Lent<'a>,
-    lane: Lane,
+    kind: CallKind,
     _exclusive: Option<tokio::sync::MutexGuard<'a, ()>>,
 }
 
@@ -112,17 +112,17 @@ impl SessionInner {
             namespace,
             first_survey: Mutex::default(),
             introduced: Mutex::default(),
-            turns: tokio::sync::Mutex::default(),
+            request_lock: tokio::sync::Mutex::default(),
         };
         let ttl_micros = request.ttl.map(|ttl| bigint(ttl.as_nanos().div_ceil(1_000)));
         let mut call = session.call(OPEN, "open_session").with("id", request.ttl.map(|_| number));
         call.writes = ttl_micros.is_some();
-        let turn = session.turn(OPEN).await?;
+        let checkout = session.check_out(OPEN).await?;
         if request.ttl.is_some() {
-            *lock(&session.first_survey) = Some(session.introduce(turn.connection(), OPEN).await?);
+            *lock(&session.first_survey) = Some(session.introduce(checkout.connection(), OPEN).await?);
         }
         let answer =
-            turn.send(call.with("node", request.node.as_str()).with("ttl_micros", ttl_micros)).await?;
+            checkout.send(call.with("node", request.node.as_str()).with("ttl_micros", ttl_micros)).await?;
         session.note_longest_ttl(&answer);
         Ok(session)
     }
@@ -147,11 +147,11 @@ impl SessionInner {
     pub(crate) async fn risks(&self) -> Result<Vec<Risk>, Error> {
         const EXAMINE: &str = "examine the store";
         let ask = || async {
-            let turn = self.turn(EXAMINE).await?;
-            let survey = self.survey(turn.connection(), EXAMINE).await?;
+            let checkout = self.check_out(EXAMINE).await?;
+            let survey = self.survey(checkout.connection(), EXAMINE).await?;
             // A new connection looks for evidence, and for another primary.
-            if survey.require_service(turn.connection(), EXAMINE).is_ok() {
-                turn.pass();
+            if survey.require_service(checkout.connection(), EXAMINE).is_ok() {
+                checkout.give_back();
             }
             Ok(survey)
         };
@@ -199,41 +199,41 @@ impl SessionInner {
         Call::new(operation, procedure, *lock(&self.namespace.history), self.config().timeout)
     }
 
-    /// Waits for a turn and its connection. An error means that nothing was sent.
-    pub(crate) async fn turn(&self, operation: &'static str) -> Result<Turn<'_>, Error> {
-        let waiting = within(&**self.context.runtime(), self.config().timeout, self.turns.lock());
+    /// Waits for earlier requests, then takes a connection. An error means that nothing was sent.
+    pub(crate) async fn check_out(&self, operation: &'static str) -> Result<Checkout<'_>, Error> {
+        let waiting = within(&**self.context.runtime(), self.config().timeout, self.request_lock.lock());
         let Some(exclusive) = waiting.await else {
             return Err(Error::new(ErrorKind::Unavailable, operation)
                 .because("the server has not answered the requests before this one; try again"));
         };
         let connection = self.pool.take(operation).await?;
-        Ok(Turn { session: self, connection, lane: Lane::Requests, _exclusive: Some(exclusive) })
+        Ok(Checkout { session: self, connection, kind: CallKind::Requests, _exclusive: Some(exclusive) })
     }
 
-    /// Like [`turn`](Self::turn), without waiting for any other request.
-    pub(crate) async fn turn_beside_requests(
+    /// Like [`check_out`](Self::check_out), without waiting for any other request.
+    pub(crate) async fn check_out_concurrently(
         &self,
         operation: &'static str,
-        lane: Lane,
-    ) -> Result<Turn<'_>, Error> {
-        Ok(Turn { session: self, connection: self.pool.take(operation).await?, lane, _exclusive: None })
+        kind: CallKind,
+    ) -> Result<Checkout<'_>, Error> {
+        Ok(Checkout { session: self, connection: self.pool.take(operation).await?, kind, _exclusive: None })
     }
 
-    /// Sends `call` once, in its turn.
+    /// Sends `call` once, after the requests before it.
     pub(crate) async fn request<B: Body>(&self, call: Call) -> Result<Answer<B>, Error> {
-        self.turn(call.operation).await?.send(call).await
+        self.check_out(call.operation).await?.send(call).await
     }
 
     /// Sends `call` once, without waiting for any other.
-    async fn beside_requests(&self, lane: Lane, call: Call) -> Result<Answer<()>, Error> {
-        self.turn_beside_requests(call.operation, lane).await?.send(call).await
+    async fn send_concurrently(&self, kind: CallKind, call: Call) -> Result<Answer<()>, Error> {
+        self.check_out_concurrently(call.operation, kind).await?.send(call).await
     }
 
     /// Sends `call` once on `connection`, and learns from the answer.
     pub(crate) async fn exchange<B: Body>(
         &self,
         connection: &Connection,
-        lane: Lane,
+        kind: CallKind,
         call: Call,
     ) -> Result<Answer<B>, Error> {
         let barrier = self.barrier(&call);
@@ -250,7 +250,7 @@ impl SessionInner {
                 Box::pin(self.introduce(connection, operation)).await?;
             }
         }
-        let caller = self.caller(&call, barrier, lane);
+        let caller = self.caller(&call, barrier, kind);
         let arguments: Vec<_> = std::iter::once(&caller).chain(&call.arguments).collect();
         connection.signals.has_skipped_standby.store(false, Ordering::SeqCst);
         let sent = self.context.now();
@@ -287,7 +287,7 @@ impl SessionInner {
         }
     }
 
-    fn caller(&self, call: &Call, barrier: Barrier, lane: Lane) -> Argument {
+    fn caller(&self, call: &Call, barrier: Barrier, kind: CallKind) -> Argument {
         let longest_ttl = call.known.longest_ttl();
         let hold = if longest_ttl.is_zero() { USUAL_TTL } else { longest_ttl };
         let has_session = self.context.ttl().is_some() && call.operation != OPEN;
@@ -298,7 +298,7 @@ impl SessionInner {
             revision: bigint(call.known.revision()),
             hold: bigint(hold.as_micros()),
             barrier,
-            lane: self.namespace.lanes.wrapping_add(lane as i64),
+            lane: self.namespace.first_lock.wrapping_add(kind as i64),
             work_sets: &call.work_sets,
         })
     }
@@ -307,7 +307,7 @@ impl SessionInner {
         let (kept_from, needed_from) = lock(&self.receipts).needless();
         let call = self.call(RENEW, "renew_session");
         let call = call.with("needless_from", kept_from).with("needed_from", needed_from);
-        let answer = self.turn_beside_requests(RENEW, Lane::Renewals).await?.send(call).await?;
+        let answer = self.check_out_concurrently(RENEW, CallKind::Renewals).await?.send(call).await?;
         self.note_longest_ttl(&answer);
         lock(&self.receipts).kept_from = needed_from;
         Ok(Renewal::new(answer.lineage))
@@ -316,7 +316,7 @@ impl SessionInner {
     pub(crate) async fn end_other(&self, other: &SessionId) -> Result<(), Error> {
         const END: &str = "end the session";
         let Some(other) = SessionNumber::of(other).map(SessionNumber::get) else { return Ok(()) };
-        self.context.retry(END, || self.beside_requests(Lane::Fences, self.ending(END, other))).await?;
+        self.context.retry(END, || self.send_concurrently(CallKind::Fences, self.ending(END, other))).await?;
         if other == self.number {
             self.context.end().set(EndReason::Lost);
         }
@@ -334,7 +334,8 @@ impl SessionInner {
 
     /// Returns whether the server has confirmed the end.
     async fn end_own(self: Arc<Self>) -> bool {
-        let attempt = || self.beside_requests(Lane::Renewals, self.ending("close the session", self.number));
+        let attempt =
+            || self.send_concurrently(CallKind::Renewals, self.ending("close the session", self.number));
         let is_confirmed = self.context.end_in_store(attempt).await;
         self.pool.clear();
         is_confirmed
@@ -351,7 +352,7 @@ impl SessionInner {
                 self.blocked_expiry.notified().await;
                 let call = self.call("end expired sessions", "expire_sessions");
                 // A later call finds the expiry due again.
-                if let Err(error) = self.beside_requests(Lane::Fences, call).await {
+                if let Err(error) = self.send_concurrently(CallKind::Fences, call).await {
                     log::debug!(%error, "an expired session was not ended");
                 }
             }
@@ -400,20 +401,20 @@ impl SessionInner {
     }
 }
 
-impl Turn<'_> {
+impl Checkout<'_> {
     /// The connection, for a request that calls no procedure.
     pub(crate) fn connection(&self) -> &Connection {
         &self.connection
     }
 
-    /// Ends the turn without a request.
-    pub(crate) fn pass(self) {
+    /// Returns the connection to the pool.
+    pub(crate) fn give_back(self) {
         self.connection.give_back();
     }
 
     pub(crate) async fn send<B: Body>(self, call: Call) -> Result<Answer<B>, Error> {
-        let answer = self.session.exchange(&self.connection, self.lane, call).await?;
-        self.pass();
+        let answer = self.session.exchange(&self.connection, self.kind, call).await?;
+        self.give_back();
         Ok(answer)
     }
 }

@@ -26,7 +26,7 @@ use crate::call::{Answer, Body};
 use crate::client::Connection;
 use crate::keys;
 use crate::page::{Found, Scan, Tag, TaggedEntry};
-use crate::session::{Lane, SessionInner};
+use crate::session::{CallKind, SessionInner};
 use crate::wire::{Encode, Fields, Mismatch};
 
 const WATCH: &str = "watch";
@@ -245,7 +245,7 @@ impl Follower {
         call.work_sets = self.work_sets.values().cloned().collect();
         // A large snapshot may be why the earlier attempts have timed out.
         call.timeout *= 1 << self.failures.min(3);
-        let answer = session.exchange::<Polled>(&watcher.connection, Lane::Watches, call).await?;
+        let answer = session.exchange::<Polled>(&watcher.connection, CallKind::Watches, call).await?;
         if answer.body.oldest_sender.is_none() {
             return Err(
                 Error::new(ErrorKind::Unavailable, WATCH).because("the server has forgotten the watches")

@@ -184,10 +184,10 @@ impl Hooks {
             arguments.push((place, Type::BYTEA));
         }
         let attempt = || async {
-            let turn = session.turn(operation).await?;
-            let query = turn.connection().client.query_typed(&sql, &arguments);
-            let rows = turn.connection().answer(operation, session.config().timeout, query).await?;
-            turn.pass();
+            let checkout = session.check_out(operation).await?;
+            let query = checkout.connection().client.query_typed(&sql, &arguments);
+            let rows = checkout.connection().answer(operation, session.config().timeout, query).await?;
+            checkout.give_back();
             Ok(rows)
         };
         session.context.retry(operation, attempt).await

@@ -8,7 +8,7 @@ use tokio_postgres::error::SqlState;
 use super::{Hooks, column};
 use crate::error::malformed;
 use crate::schema::{self, ONE_AT_A_TIME};
-use crate::session::Lane;
+use crate::session::CallKind;
 
 const PREPARE: &str = "prepare ha.add for a move";
 const REFUSE: &str = "refuse SQL producers";
@@ -125,10 +125,10 @@ impl Hooks {
     async fn execute(&self, operation: &'static str, sql: &str) -> Result<(), Error> {
         let session = &self.session.inner;
         let sql = session.in_schema(sql);
-        let turn = session.turn_beside_requests(operation, Lane::Fences).await?;
-        let running = turn.connection().client.batch_execute(&sql);
-        turn.connection().answer(operation, session.config().timeout, running).await?;
-        turn.pass();
+        let checkout = session.check_out_concurrently(operation, CallKind::Fences).await?;
+        let running = checkout.connection().client.batch_execute(&sql);
+        checkout.connection().answer(operation, session.config().timeout, running).await?;
+        checkout.give_back();
         Ok(())
     }
 
