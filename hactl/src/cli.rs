@@ -56,9 +56,8 @@ enum Command {
 
 pub(crate) fn run() -> ExitCode {
     signals::reset();
-    let has_child = has_child();
     let code =
-        |cause: Cause| ExitCode::from(if has_child { cause.code_beside_child() } else { cause.code() });
+        |cause: Cause| ExitCode::from(if has_child() { cause.code_beside_child() } else { cause.code() });
     let Cli { command, flags } = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(error) => {

@@ -3,19 +3,21 @@
 use std::fs::File;
 use std::io::{self, BufReader};
 use std::os::fd::OwnedFd;
+use std::process::Command;
 use std::time::Duration;
 
 use nix::sys::signalfd::SignalFd;
 use rustix::process::{
     Pid, Signal, WaitStatus, getpid, kill_process, kill_process_group, test_kill_process_group,
 };
+use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 use rustix::time::{Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec};
 
 use super::cgroup::Cgroup;
 use super::protocol::{
     Addressee, Deadlines, Ended, Launch, Nanos, Order, Reason, Received, Report, Socket, Status,
 };
-use super::shim::Steps;
+use super::shim::{self, Steps};
 use super::terminal::Terminal;
 use super::tree::{self, Left, ignore};
 use crate::clock;
@@ -76,12 +78,15 @@ impl Keeper {
             takes_terminal: terminal.as_ref().is_some_and(Terminal::is_lent),
             place: launch.place,
         };
-        let mut shim = steps.command(&launch.program)?;
-        shim.args(launch.arguments);
-        // Our copies of the streams close with `shim`, so that the reader of a pipe sees its end.
-        let command = shim.envs(launch.environment).stdin(input).stdout(output).stderr(errors).spawn()?;
+        let mut command = Command::new(launch.program);
+        command.args(launch.arguments).envs(launch.environment);
+        // Our copies of the streams close on return, so that the reader of a pipe sees its end.
+        let Some(command) = tree::fork()? else {
+            let redirected = dup2_stdin(input).and(dup2_stdout(output)).and(dup2_stderr(errors));
+            std::process::exit(redirected.map_or(shim::FAILED, |()| steps.exec(command)).into());
+        };
         Ok(Self {
-            command: Pid::from_child(&command),
+            command,
             stopped: launch.stopped,
             deadlines,
             dead_by: clock::never().into(),

@@ -5,7 +5,8 @@
 //!                    └─ ha-keeper ── another command, a hook, a check
 //! ```
 //!
-//! All three are this executable under different names. Each adopts its orphaned descendants.
+//! The guard is this executable under another name, and a keeper is a fork of the guard. All three
+//! adopt their orphaned descendants.
 //!
 //! * A *keeper* supervises one command and its deadlines. It kills the whole process tree at the
 //!   deadline, after the command exits, and when `hactl` dies.
@@ -55,7 +56,6 @@ use crate::{capture, output, signals};
 use protocol::{Launch, Nanos, Order, Received, Report, Reporter, Request, Socket};
 
 const GUARD: &str = "ha-guard";
-const KEEPER: &str = "ha-keeper";
 const SHIM: &str = "ha-shim";
 
 /// The variables that `hactl` sets for a command. A nested `hactl` does not pass on inherited ones.
@@ -91,13 +91,12 @@ const GUARD_PATIENCE: Duration = Duration::from_secs(5);
 /// The one guard of this process. Only [`Guard::dismiss`] may reap it.
 static GUARD_PID: OnceLock<Pid> = OnceLock::new();
 
-/// Runs this process as guard, keeper or shim if it was started under that name.
+/// Runs this process as guard or shim if it was started under that name.
 pub(crate) fn play_role() -> Option<ExitCode> {
     let name = std::env::args_os().next()?;
     let played = match name.to_str()? {
         GUARD => process::run(),
-        KEEPER => keeper::run(),
-        SHIM => return Some(shim::run()),
+        SHIM => return Some(shim::run().into()),
         _ => return None,
     };
     Some(played.map_or_else(
@@ -144,8 +143,7 @@ pub(crate) fn unguarded(line: &CommandLine, place: Place) -> io::Result<tokio::p
 
 /// Starts a command that has no keeper, such as a reload, with no signal blocked.
 pub(crate) fn spawn_unguarded(command: &mut tokio::process::Command) -> io::Result<tokio::process::Child> {
-    signals::unblocked(|| command.spawn())
-        .map_err(|error| shim::explain(command.as_std().get_program(), error))
+    signals::unblocked(|| command.spawn()).map_err(|error| shim::explain(command.as_std(), error))
 }
 
 /// Reaps the orphans that `hactl` adopts, such as a daemon started by a reload. It adopts orphans

@@ -63,12 +63,14 @@ impl Place {
         format!("{}{variable}", if self.identity.is_some() { HIDDEN } else { "" })
     }
 
-    /// Gives `command` the hidden variables of this process under their real names.
+    /// Gives `command` the hidden variables of this process and its own under their real names.
     pub(super) fn reveal(&self, command: &mut Command) {
         if self.identity.is_none() {
             return;
         }
-        for (hidden, value) in std::env::vars_os() {
+        let own = command.get_envs().filter_map(|(name, value)| Some((name.to_owned(), value?.to_owned())));
+        let variables: Vec<_> = std::env::vars_os().chain(own).collect();
+        for (hidden, value) in variables {
             if let Some(name) = hidden.to_str().and_then(|hidden| hidden.strip_prefix(HIDDEN)) {
                 command.env_remove(&hidden).env(name, value);
             }

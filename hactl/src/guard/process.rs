@@ -11,6 +11,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, Signal, WaitStatus, kill_process};
 
 use super::cgroup::Cgroup;
+use super::keeper;
 use super::protocol::{Received, Report, Reporter, Request, Socket};
 use super::tree::{self, Left, ignore};
 use crate::{clock, output};
@@ -30,10 +31,30 @@ struct Keepers {
     running: Vec<Keeper>,
     /// The sockets of dead keepers whose orphans may still be running.
     orphaned: Vec<Socket>,
+    /// Whether a keeper has failed, and its orphans are not all dead yet. Any other keeper leaves none.
+    has_strays: bool,
     cgroups: Vec<Cgroup>,
 }
 
+/// What the process does after it has served as the guard.
+enum Next {
+    Exit,
+    /// It is a fork, and keeps the command of this socket.
+    Keep(OwnedFd),
+}
+
 pub(super) fn run() -> io::Result<()> {
+    match guard()? {
+        Next::Exit => Ok(()),
+        Next::Keep(socket) => {
+            // This closes the last descriptor of the guard.
+            rustix::stdio::dup2_stdin(socket)?;
+            keeper::run()
+        }
+    }
+}
+
+fn guard() -> io::Result<Next> {
     let children = tree::supervise(c"ha-guard")?;
     let hactl = Socket::from_parent()?;
     let mut keepers = Keepers::default();
@@ -42,7 +63,9 @@ pub(super) fn run() -> io::Result<()> {
         let is_tidy = keepers.tidy(&children);
         match hactl.receive() {
             Received::Message(Request::Keep(id), files) => {
-                files.into_iter().for_each(|it| keepers.keep(id, it))
+                if let Some(socket) = files.into_iter().find_map(|socket| keepers.keep(id, socket)) {
+                    return Ok(Next::Keep(socket));
+                }
             }
             Received::Message(Request::Abandon(id), _) => keepers.abandon(id),
             Received::Message(Request::ReportCrash, files) => {
@@ -59,7 +82,8 @@ pub(super) fn run() -> io::Result<()> {
         keepers.tidy(&children);
     }
     tree::kill_all(|child, status| keepers.changed(child, status));
-    reporters.into_iter().try_for_each(report_crash)
+    reporters.into_iter().try_for_each(report_crash)?;
+    Ok(Next::Exit)
 }
 
 /// Starts a process that ends the session of `hactl`. Call it only when no command is left (R13).
@@ -81,16 +105,17 @@ pub(super) fn wait(sources: &[&dyn AsFd], at_most: Option<Duration>) {
 }
 
 impl Keepers {
-    fn keep(&mut self, id: u64, socket: OwnedFd) {
-        match socket.try_clone().and_then(|copy| super::myself(super::KEEPER).stdin(copy).spawn()) {
-            Ok(keeper) => {
-                self.running.push(Keeper { id, pid: Pid::from_child(&keeper), socket: socket.into() })
-            }
+    /// Forks a keeper. In that new process it returns the socket.
+    fn keep(&mut self, id: u64, socket: OwnedFd) -> Option<OwnedFd> {
+        match tree::fork() {
+            Ok(None) => return Some(socket),
+            Ok(Some(pid)) => self.running.push(Keeper { id, pid, socket: socket.into() }),
             Err(error) => {
                 output::complain(format_args!("ha-guard: cannot start a keeper: {error}"));
                 self.orphaned.push(socket.into());
             }
         }
+        None
     }
 
     fn abandon(&self, id: u64) {
@@ -103,10 +128,13 @@ impl Keepers {
     fn tidy(&mut self, children: &SignalFd) -> bool {
         ignore(children.read_signal());
         let left = tree::reap_some(|child, status| self.changed(child, status));
-        let strays = tree::kill_children(|child| self.running.iter().any(|keeper| keeper.pid == child));
-        if !strays.is_empty() {
-            return false;
+        if self.has_strays {
+            let strays = tree::kill_children(|child| self.running.iter().any(|keeper| keeper.pid == child));
+            if !strays.is_empty() {
+                return false;
+            }
         }
+        self.has_strays = false;
         self.cgroups.clear();
         for socket in self.orphaned.drain(..) {
             ignore(socket.send(&Report::Empty, &[]));
@@ -121,6 +149,7 @@ impl Keepers {
         }
         self.orphaned.push(self.running.swap_remove(at).socket);
         if status.exit_status() != Some(0) {
+            self.has_strays = true;
             self.cgroups.extend(Cgroup::of(child).inspect(Cgroup::kill));
         }
     }

@@ -11,11 +11,12 @@ use std::fs;
 use std::io;
 use std::time::Duration;
 
+use fork::Fork;
 use nix::sys::signal::SigSet;
 use nix::sys::signalfd::{SfdFlags, SignalFd};
 use rustix::io::Errno;
 use rustix::process::{
-    Pid, Signal, WaitOptions, WaitStatus, getpid, kill_process, kill_process_group, wait, waitpid,
+    Pid, Signal, WaitOptions, WaitStatus, getpid, kill_process, kill_process_group, setpgid, wait, waitpid,
 };
 
 /// A command that forks constantly creates thousands of orphans per second. Without this limit, the
@@ -40,6 +41,20 @@ pub(super) fn supervise(name: &CStr) -> io::Result<SignalFd> {
     adopt_orphans()?;
     let children = SigSet::from(nix::sys::signal::SIGCHLD);
     Ok(SignalFd::with_flags(&children, SfdFlags::SFD_NONBLOCK | SfdFlags::SFD_CLOEXEC)?)
+}
+
+/// Forks this process, which must have only one thread. The child leads a new process group, and gets
+/// `None`.
+///
+/// Starting the executable again would take several times as long as a short command does.
+pub(super) fn fork() -> io::Result<Option<Pid>> {
+    let child = match fork::fork()? {
+        Fork::Parent(child) => Pid::from_raw(child),
+        Fork::Child => None,
+    };
+    // Both processes do this, so that the group exists before either goes on.
+    ignore(setpgid(child, child));
+    Ok(child)
 }
 
 /// What remains after [`reap_some`].
