@@ -5,7 +5,7 @@ use std::sync::Mutex;
 use futures_util::stream;
 use ha::Fence;
 use ha::spi::{Change, Name, WatchEvent};
-use ha::store::{Entries, Outcome, Page, Stamp, Txn};
+use ha::store::{Entries, Outcome, Page, Stamp, Store, Txn};
 use pyo3::prelude::*;
 
 use crate::home::{Home, lock};
@@ -19,8 +19,19 @@ pub(crate) struct Collection(Home<Entries>);
 #[pymethods]
 impl Collection {
     #[new]
-    fn new(node: &Node, name: &str) -> Result<Self> {
-        Ok(Self(Home::new(node.get()?.store().collection(name)?)))
+    fn new(node: &Node, name: &str, is_restorable: bool) -> Result<Self> {
+        Ok(Self(Home::new(store_of(node, is_restorable)?.collection(name)?)))
+    }
+
+    /// Answers as [`Transaction::commit`] does.
+    fn put(&self, name: String, value: &[u8], fence: Option<&str>) -> Result<Operation> {
+        let entries = self.0.get()?.clone();
+        let value = value.to_vec();
+        let fenced = guarded(Txn::new(), fence)?;
+        Ok(Operation::of(async move {
+            let outcome = entries.put_with(fenced.clone(), &name, value).await?;
+            Ok(conflict(outcome, &fenced))
+        }))
     }
 
     fn get(&self, name: String) -> Result<Operation> {
@@ -145,21 +156,10 @@ impl Transaction {
 
     /// Answers the keys that were in conflict, and whether the fence was among them; or `None`.
     fn commit(&self, node: &Node, fence: Option<&str>, is_restorable: bool) -> Result<Operation> {
-        let store = node.get()?.store();
-        let store = if is_restorable { store.restorable() } else { store };
-        let mut txn = lock(&self.0).clone();
-        let mut fenced = Txn::new();
-        if let Some(text) = fence {
-            let fence: Fence = text.parse()?;
-            txn = fence.guard(txn);
-            fenced = fence.guard(fenced);
-        }
-        Ok(Operation::of(async move {
-            let Outcome::Conflict(conflict) = store.commit(txn).await? else { return Ok(None) };
-            let is_fenced = fenced.guards().iter().any(|guard| conflict.keys.contains(guard.key()));
-            let names = Vec::from_iter(conflict.keys.iter().map(|key| key.name().as_str().to_owned()));
-            Ok(Some((names, is_fenced)))
-        }))
+        let store = store_of(node, is_restorable)?;
+        let txn = guarded(lock(&self.0).clone(), fence)?;
+        let fenced = guarded(Txn::new(), fence)?;
+        Ok(Operation::of(async move { Ok(conflict(store.commit(txn).await?, &fenced)) }))
     }
 }
 
@@ -168,4 +168,22 @@ impl Transaction {
         let mut txn = lock(&self.0);
         *txn = step(std::mem::replace(&mut *txn, Txn::new()));
     }
+}
+
+fn store_of(node: &Node, is_restorable: bool) -> Result<Store> {
+    let store = node.get()?.store();
+    Ok(if is_restorable { store.restorable() } else { store })
+}
+
+fn guarded(txn: Txn, fence: Option<&str>) -> Result<Txn> {
+    let Some(text) = fence else { return Ok(txn) };
+    Ok(text.parse::<Fence>()?.guard(txn))
+}
+
+/// The names that were in conflict, and whether a guard of `fenced` was among them.
+fn conflict(outcome: Outcome, fenced: &Txn) -> Option<(Vec<String>, bool)> {
+    let Outcome::Conflict(conflict) = outcome else { return None };
+    let is_fenced = fenced.guards().iter().any(|guard| conflict.keys.contains(guard.key()));
+    let names = conflict.keys.iter().map(|key| key.name().as_str().to_owned()).collect();
+    Some((names, is_fenced))
 }

@@ -7,14 +7,11 @@ use bytes::{Bytes, BytesMut};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::ROUNDS;
 use super::entries::{Entries, Written};
 use super::follow::Follow;
 use crate::error::{Error, ErrorKind};
 use crate::spi::{Entry, Stamp};
-
-/// How often [`Documents::modify`] tries. Each conflict means that another process succeeded, so
-/// only heavy contention reaches this limit.
-const ROUNDS: usize = 100;
 
 /// The entries of one collection, with values of type `T` stored as JSON. Get them from
 /// [`Store::documents`](super::Store::documents).
@@ -130,6 +127,17 @@ impl<T: Serialize> Documents<T> {
     /// As [`Entries::update`].
     pub async fn update(&self, stamp: &Stamp, value: &T) -> Result<Written, Error> {
         self.entries.update(stamp, self.encode(value)?).await
+    }
+
+    /// Creates the document `name`, or replaces it.
+    ///
+    /// # Errors
+    /// As [`Entries::put`] and [`encode`](Self::encode).
+    ///
+    /// # Cancel safety
+    /// As [`Entries::put`].
+    pub async fn put(&self, name: &str, value: &T) -> Result<(), Error> {
+        self.entries.put(name, self.encode(value)?).await
     }
 }
 

@@ -1,14 +1,17 @@
 //! Reads and writes the entries of one collection of the service.
 
+use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 
 use super::watch::Watch;
-use super::{Store, VALUES};
+use super::{ROUNDS, Store, VALUES};
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::spi::{Committed, Entry, Listing, Outcome, Page, Stamp, Txn, WatchTarget};
+use crate::sync::lock;
 
 /// The outcome of a write that the store has decided.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,11 +48,12 @@ impl<T> Written<T> {
 pub struct Entries {
     store: Store,
     collection: Collection,
+    recent: Arc<Mutex<RecentPuts>>,
 }
 
 impl Entries {
     pub(super) fn new(store: Store, name: Name) -> Self {
-        Self { store, collection: VALUES.of(&name) }
+        Self { store, collection: VALUES.of(&name), recent: Arc::default() }
     }
 
     /// The collection, for the read-backs of a transaction.
@@ -132,6 +136,64 @@ impl Entries {
         self.write(Txn::new().update(stamp.clone(), value)).await
     }
 
+    /// Creates the entry `name`, or replaces its value.
+    ///
+    /// # Errors
+    /// As [`Store::commit`]; `InvalidInput` for an invalid name; `Unavailable` if other processes keep
+    /// changing the entry.
+    ///
+    /// # Cancel safety
+    /// As [`Store::commit`]: the value is stored or not.
+    pub async fn put(&self, name: &str, value: impl Into<Bytes>) -> Result<(), Error> {
+        if self.put_with(Txn::new(), name, value).await?.is_committed() {
+            return Ok(());
+        }
+        Err(Error::new(ErrorKind::Unavailable, "put")
+            .on(self.key(name)?)
+            .because(format_args!("other processes changed it {ROUNDS} times meanwhile; try again")))
+    }
+
+    /// Like [`put`](Self::put), in one commit with `txn`, which can hold a [fence](crate::Fence::guard).
+    /// The result is a conflict if a condition of `txn` fails, or if other processes keep changing the
+    /// entry.
+    ///
+    /// # Errors
+    /// As [`Store::commit`]; `InvalidInput` for an invalid name.
+    ///
+    /// # Cancel safety
+    /// As [`Store::commit`]: all of it is applied or nothing.
+    pub async fn put_with(&self, txn: Txn, name: &str, value: impl Into<Bytes>) -> Result<Outcome, Error> {
+        let key = self.key(name)?;
+        let value = value.into();
+        let mut guess = lock(&self.recent).guess(key.name());
+        let mut round = 1;
+        loop {
+            let before = match std::mem::take(&mut guess) {
+                Guess::At(stamp) => Some(stamp),
+                Guess::Absent => None,
+                Guess::Unknown => self.get(name).await?.map(|entry| entry.stamp().clone()),
+            };
+            let write = match before {
+                Some(stamp) => txn.clone().update(stamp, value.clone()),
+                None => txn.clone().create(key.clone(), value.clone()),
+            };
+            let outcome = self.store.commit(write).await?;
+            match &outcome {
+                Outcome::Conflict(conflict)
+                    if round < ROUNDS && conflict.keys.iter().all(|it| *it == key) =>
+                {
+                    round += 1;
+                    continue;
+                }
+                Outcome::Conflict(_) => {}
+                Outcome::Committed(Committed { stamps, .. }) => {
+                    lock(&self.recent).note(stamps.last().cloned().flatten());
+                }
+            }
+            return Ok(outcome);
+        }
+    }
+
     /// Deletes the incarnation of `stamp`, even if its value has changed. The result is a conflict
     /// if the entry was deleted since, even if it was created again.
     ///
@@ -190,5 +252,45 @@ impl Entries {
 impl fmt::Debug for Entries {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Entries").field(&self.collection).finish()
+    }
+}
+
+/// What the latest puts of a handle have written, so that the next ones need no read. A wrong guess is a
+/// conflict, which costs one more request.
+///
+/// Gain: half the requests for a cursor, or for many new entries (`cargo xtask bench interfaces`).
+#[derive(Debug, Default)]
+struct RecentPuts {
+    stamps: BTreeMap<Name, Stamp>,
+    has_created: bool,
+}
+
+/// The likely state of an entry.
+#[derive(Debug, Default)]
+enum Guess {
+    At(Stamp),
+    Absent,
+    #[default]
+    Unknown,
+}
+
+impl RecentPuts {
+    const STAMPS_MAX: usize = 256;
+
+    fn guess(&mut self, name: &Name) -> Guess {
+        match self.stamps.remove(name) {
+            Some(stamp) => Guess::At(stamp),
+            None if self.has_created => Guess::Absent,
+            None => Guess::Unknown,
+        }
+    }
+
+    fn note(&mut self, written: Option<Stamp>) {
+        let Some(stamp) = written else { return };
+        self.has_created = stamp.created() == stamp.modified();
+        if self.stamps.len() == Self::STAMPS_MAX {
+            self.stamps.pop_first();
+        }
+        self.stamps.insert(stamp.key().name().clone(), stamp);
     }
 }

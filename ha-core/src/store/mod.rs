@@ -34,6 +34,8 @@
 //! [`Stamp`] of the state that it replaces. A deletion needs a stamp of the incarnation that it
 //! deletes. If the condition fails, the result is a conflict, which changes nothing.
 //!
+//! [`Entries::put`] finds the condition itself, and overwrites any value.
+//!
 //! [`Store::commit`] applies several writes and preconditions atomically. Entries stay until they
 //! are deleted: they outlive the session, the process and the lock that guarded them.
 //!
@@ -83,6 +85,10 @@ use crate::names::Name;
 use crate::session::{Client, Shared, admit_data};
 use crate::spi::Operation;
 use crate::stored::{Age, Declaration, Kind, Rule, collections};
+
+/// How often `modify` and `put` try. Each conflict means that another process has succeeded, so only heavy
+/// contention gets this far.
+const ROUNDS: usize = 100;
 
 collections! {
     pub(crate) STORED:

@@ -73,21 +73,33 @@ class Transaction(Handle[M]):
         await self._commit(fence, timeout)
 
     async def _commit(self, fence: Fence | None, timeout: Duration | None = None) -> None:
-        text = fence.fence if isinstance(fence, Grant) else fence
-        try:
-            commit = self._transaction.commit(self._node, text, self._is_restorable)
-            conflict = await self._call(commit, timeout)
-        except Timeout as error:
-            error.maybe_applied = True
-            raise
-        if conflict is None:
-            return
-        names, is_fenced = conflict
-        if is_fenced:
-            if isinstance(fence, Grant):
-                fence.check()
-            raise lost("the grant of a fence", "removed", "the store has refused its write")
-        raise Conflict(f"cannot write to {self._subject}: {names} changed or exist; read again")
+        commit = self._transaction.commit(self._node, _text(fence), self._is_restorable)
+        await _write(self, commit, fence, timeout)
+
+
+def _text(fence: Fence | None) -> str | None:
+    return fence.fence if isinstance(fence, Grant) else fence
+
+
+async def _write(
+    handle: Handle[Any],
+    commit: _native.Operation,
+    fence: Fence | None,
+    timeout: Duration | None = None,
+) -> None:
+    try:
+        conflict = await handle._call(commit, timeout)
+    except Timeout as error:
+        error.maybe_applied = True
+        raise
+    if conflict is None:
+        return
+    names, is_fenced = conflict
+    if is_fenced:
+        if isinstance(fence, Grant):
+            fence.check()
+        raise lost("the grant of a fence", "removed", "the store has refused its write")
+    raise Conflict(f"cannot write to {handle._subject}: {names} changed or exist; read again")
 
 
 class Collection(Handle[M], Generic[T, M]):
@@ -106,7 +118,7 @@ class Collection(Handle[M], Generic[T, M]):
     ) -> None:
         super().__init__(parent, f"collection {name!r}")
         self._is_restorable: bool = parent._is_restorable
-        self._collection = _native.Collection(self._node, name)
+        self._collection = _native.Collection(self._node, name, self._is_restorable)
         self._encode, self._decode = encode, decode
 
     @waits
@@ -143,14 +155,23 @@ class Collection(Handle[M], Generic[T, M]):
     @waits
     async def put(self, name: str, value: T, *, fence: Fence | None = None) -> None:
         """Creates or replaces an entry."""
-        await self._modify(name, lambda _: value, fence)
+        await _write(self, self._collection.put(name, self._encode(value), _text(fence)), fence)
 
     @waits
     async def modify(
         self, name: str, change: Callable[[T | None], T], *, fence: Fence | None = None
     ) -> T:
         """Stores and returns ``change(value)``. It retries if another process writes first."""
-        return await self._modify(name, change, fence)
+        for _ in range(_ROUNDS):
+            entry, write = await self._get(name), Transaction(self)
+            value = change(None if entry is None else entry.value)
+            write = write.create(self, name, value) if entry is None else write.update(entry, value)
+            with contextlib.suppress(Conflict):
+                await write._commit(fence)
+                return value
+        raise Conflict(
+            f"cannot write {name!r} in {self._subject}: other processes keep changing it"
+        )
 
     def follow(self, name: str) -> Stream[Entry[T] | None, M]:
         """Yields the current state of an entry, and then the latest one after each change."""
@@ -182,18 +203,6 @@ class Collection(Handle[M], Generic[T, M]):
     async def _get(self, name: str) -> Entry[T] | None:
         state = await self._call(self._collection.get(name))
         return None if state is None else self._entry(state)
-
-    async def _modify(self, name: str, change: Callable[[T | None], T], fence: Fence | None) -> T:
-        for _ in range(_ROUNDS):
-            entry, write = await self._get(name), Transaction(self)
-            value = change(None if entry is None else entry.value)
-            write = write.create(self, name, value) if entry is None else write.update(entry, value)
-            with contextlib.suppress(Conflict):
-                await write._commit(fence)
-                return value
-        raise Conflict(
-            f"cannot write {name!r} in {self._subject}: other processes keep changing it"
-        )
 
 
 class Store(Handle[M]):

@@ -17,6 +17,8 @@ crate::case::cases! {
     get_shows_the_entry_of_exactly_that_name { guarantee: "G101" }
     a_second_creation_is_a_conflict { guarantee: "G101" }
     a_stale_stamp_changes_nothing { guarantee: "G101" }
+    a_put_stores_its_value_whatever_others_did_since_the_last_one { guarantee: "G101" }
+    a_put_changes_nothing_if_its_condition_fails { guarantee: "G101" }
     pages_show_the_whole_collection { guarantee: "G101" }
     a_transaction_is_applied_as_a_whole { guarantee: "G101" }
     entries_outlive_the_node_that_wrote_them { guarantee: "G101" }
@@ -92,6 +94,35 @@ async fn a_stale_stamp_changes_nothing(cx: Context) {
     assert_eq!(mine.update(&newer, "late").await.unwrap(), Written::Conflict);
     assert_eq!(mine.delete(&newer).await.unwrap(), Written::Conflict, "the stamp is of an old incarnation");
     assert_eq!(*mine.get("a").await.unwrap().unwrap().stamp(), again);
+}
+
+async fn a_put_stores_its_value_whatever_others_did_since_the_last_one(cx: Context) {
+    let (node, other) = (cx.node("node").await, cx.node("other").await);
+    let (mine, theirs) = (entries(&node), entries(&other));
+    let put = async |name, value: &'static str| {
+        mine.put(name, value).await.unwrap();
+        let entry = theirs.get(name).await.unwrap().unwrap();
+        assert_eq!(entry.value(), value);
+        entry.stamp().clone()
+    };
+    put("a", "new").await;
+    theirs.put("b", "theirs").await.unwrap();
+    put("b", "not new, unlike the last one").await;
+    let own = put("a", "over its own").await;
+    assert!(theirs.update(&own, "theirs").await.unwrap().is_done());
+    let changed = put("a", "after a change").await;
+    assert!(theirs.delete(&changed).await.unwrap().is_done());
+    put("a", "after a deletion").await;
+}
+
+async fn a_put_changes_nothing_if_its_condition_fails(cx: Context) {
+    let node = cx.node("node").await;
+    let all = entries(&node);
+    let while_open = || Txn::new().absent(all.key("closed").unwrap());
+    assert!(all.put_with(while_open(), "a", "1").await.unwrap().is_committed());
+    all.put("closed", "").await.unwrap();
+    assert!(!all.put_with(while_open(), "a", "2").await.unwrap().is_committed());
+    assert_eq!(all.get("a").await.unwrap().unwrap().value(), "1");
 }
 
 async fn pages_show_the_whole_collection(cx: Context) {
