@@ -68,11 +68,11 @@ fn boundary(text: &str, at: usize) -> usize {
 ///
 /// Joiners (U+200C, U+200D) do not count, because emoji and several languages need them.
 pub(crate) fn is_invisible(c: char) -> bool {
-    let changes_layout = matches!(
+    let changes_display = matches!(
         c,
         '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}'
     );
-    c.is_control() || changes_layout
+    c.is_control() || changes_display
 }
 
 fn escape(out: &mut impl Write, text: &str) -> fmt::Result {

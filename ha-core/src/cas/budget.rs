@@ -12,7 +12,7 @@
 use std::time::Duration;
 
 use super::CasSettings;
-use super::layout::{is_bookkeeping, is_of_node, is_plan};
+use super::recipes::{is_bookkeeping, is_of_node, is_plan};
 use super::replica::Snapshot;
 use super::state::{State, overhead};
 use crate::defects::{Bug, planted};

@@ -31,8 +31,8 @@ mod format;
 #[cfg(test)]
 mod fuzz_test;
 mod history;
-mod layout;
 mod lease;
+mod recipes;
 mod replica;
 mod session;
 mod state;

@@ -15,7 +15,7 @@ use super::contention::{Contention, Urgency};
 use super::history::History;
 use super::state::State;
 use super::watch::Watchers;
-use super::{CasSettings, Object, ObjectId, Update, Version, Watched, format, layout};
+use super::{CasSettings, Object, ObjectId, Update, Version, Watched, format, recipes};
 use crate::backend::{EndReason, Retry, SessionContext};
 use crate::defects::{Bug, planted};
 use crate::error::{Error, ErrorKind};
@@ -212,7 +212,7 @@ impl Replica {
         let content = format::encode(&state, expected);
         let bytes = content.len();
         let sent = runtime.now();
-        let version = self.client.swap_state(expected, content, &layout::leaders(&state)).await?;
+        let version = self.client.swap_state(expected, content, &recipes::leaders(&state)).await?;
         self.contention().raced(version.is_some(), sent, runtime.now(), runtime.random());
         let mut bytes_lost = lock(&self.bytes_lost);
         if version.is_none() {

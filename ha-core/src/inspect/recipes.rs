@@ -90,7 +90,7 @@ const PARTITIONS: Recipe = Recipe {
 
 const WORK_SET: Recipe = Recipe {
     kind: Kind::WorkSet,
-    stored: work_set::layout::STORED,
+    stored: work_set::collections::STORED,
     report: |inspector, name| Box::pin(as_json(inspector.work_set(name))),
     problems: Some(|reading, name| Box::pin(judged(reading, name, problems::work_set(reading, name)))),
     roles: Some(|reading, name, is_meant| Box::pin(node::in_work_set(reading, name, is_meant))),

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::census::Census;
-use super::layout::PROBES;
 use super::ledger::ancestors;
+use super::rules::PROBES;
 use super::scan::Scan;
 use super::source::Source;
 use super::target::{MOVE_TO, Target};

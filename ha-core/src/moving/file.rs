@@ -15,9 +15,9 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::{Deserialize, Serialize};
 use sha1_smol::Sha1;
 
-use super::layout::rule_of;
 use super::pages::BATCH_BYTES;
 use super::read::{Batch, unknown};
+use super::rules::rule_of;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Name};
 use crate::spi::Page;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::file::{End, FileReader, FileWriter, Header, VERSION};
-use super::layout::rule_of;
 use super::read::Batch;
+use super::rules::rule_of;
 use crate::error::Error;
 use crate::fuzz::{self, Random};
 use crate::names::{Collection, Name};

@@ -13,8 +13,8 @@
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::layout::MOVES;
 use super::link::Link;
+use super::rules::MOVES;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};
 use crate::session::format::{self, Closure, Record, Retirement};

@@ -8,10 +8,10 @@ use std::io::Write;
 use std::sync::Arc;
 
 use super::export::Output;
-use super::layout::rule_of;
 use super::link::{Access, Link};
 use super::pages::{BATCH_BYTES, Pages};
 use super::read::{Batch, Reader, unknown};
+use super::rules::rule_of;
 use super::run::Run;
 use super::scan::Scan;
 use super::source::Source;
@@ -24,10 +24,10 @@ use crate::spi::{Creations, Entry, Naming, Order, Page, Revision, Stamp, Txn};
 use crate::time::Timestamp;
 use crate::work_set;
 use crate::work_set::backup::{Items, Rebuilt, ends_after};
-use crate::work_set::layout::follows_items;
+use crate::work_set::collections::follows_items;
 
 /// The first segment of the collections of work-sets. It sorts behind those of all other recipes.
-const WORK: &str = work_set::layout::KIND;
+const WORK: &str = work_set::collections::KIND;
 /// How many pages of the newest items are read before the backup gives up, and ends its pause.
 const PAGES_MAX: usize = 10_000;
 /// How often all work-sets are read in search of a common cut.

@@ -14,7 +14,7 @@
 // | `source`, `target` | the steps on each store |
 // | `ledger` | the entries in which both stores record a move |
 // | `sessions` | waits for the sessions of a closed namespace |
-// | `layout` | what a copy does with each collection, from the recipes' declarations |
+// | `rules` | what a copy does with each collection, from the recipes' declarations |
 // | `pages`, `scan` | read one collection; read all of them |
 // | `read`, `write` | turn the entries of one store into portable ones, and store those in another |
 // | `census` | counts and compares entries |
@@ -29,7 +29,6 @@ mod file;
 #[cfg(test)]
 mod fuzz_test;
 mod import;
-mod layout;
 mod ledger;
 mod link;
 mod live;
@@ -37,6 +36,7 @@ mod pages;
 mod protocol;
 mod read;
 mod room;
+mod rules;
 mod run;
 mod scan;
 mod sessions;
@@ -57,7 +57,7 @@ use serde::Serialize;
 
 pub use import::{ExportInfo, ImportOptions, check_export};
 #[doc(hidden)]
-pub use layout::is_known;
+pub use rules::is_known;
 
 use crate::error::Error;
 use crate::names::Name;

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 
 use super::census::Census;
-use super::layout::rule_of;
 use super::link::Link;
+use super::rules::rule_of;
 use super::scan::Scan;
 use crate::error::{Error, ErrorKind};
 use crate::names::{Collection, Key, Name};

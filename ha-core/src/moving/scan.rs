@@ -1,15 +1,15 @@
 //! Walks through the persistent entries of a namespace in a fixed order.
 //!
 //! Collections come in the order of their segments. Their entries come by name, or by age where the
-//! [layout](super::layout) keeps that. The memory does not grow with the number of entries.
+//! [rule](super::rules) keeps that. The memory does not grow with the number of entries.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::layout::rule_of;
 use super::link::Link;
 use super::pages::Pages;
+use super::rules::rule_of;
 use crate::defects::{Bug, planted};
 use crate::error::Error;
 use crate::names::{Collection, Name};

@@ -4,13 +4,13 @@
 //! [`View`] of them or follows a [`Watch`], each by a prefix of the keys.
 //! [`docs/guides/discovery.md`](crate::manual) has an example with a router.
 
-// A node packs its entries into pages (`layout`), and each page is one session-owned entry of the
+// A node packs its entries into pages (`keys`), and each page is one session-owned entry of the
 // store (`record`). `state` keeps the pages in the store, and says why readers see them whole.
 // `pages` assembles them again, for a listing and for `observer`, whose readers are in `watch`.
 
 #[cfg(test)]
 mod fuzz_test;
-mod layout;
+mod keys;
 mod observer;
 mod pages;
 mod record;
@@ -35,7 +35,7 @@ use crate::names::Name;
 use crate::report::Reading;
 use crate::session::{Lifetime, Shared, closed};
 use crate::stored::Kind;
-use layout::{Keys, Values};
+use keys::{Keys, Values};
 use observer::ViewState;
 use pages::Pages;
 use state::{Delivery, Request, State};

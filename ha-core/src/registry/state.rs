@@ -1,6 +1,6 @@
 //! The protocol that keeps the entries of this node in the store.
 //!
-//! The machine is level-triggered (R9). Callers change the [`Layout`], and after each input the
+//! The machine is level-triggered (R9). Callers change the [`Placement`], and after each input the
 //! machine writes the pages that the store has in an older version. A page has one write under way
 //! at most, guarded by its stamp, so an older value never overtakes a newer one.
 //!
@@ -15,7 +15,7 @@
 
 use std::time::Duration;
 
-use super::layout::{Keys, Layout, PageVersion, Total, Values};
+use super::keys::{Keys, PageVersion, Placement, Total, Values};
 use super::{Registry, record};
 use crate::defects::{Bug, planted};
 use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, invariant, scan_page};
@@ -57,14 +57,14 @@ pub(super) struct State {
     sweep_limit: usize,
     session: SessionState,
     pending: Pending<Purpose>,
-    layout: Layout,
+    placement: Placement,
     /// `None` without a session, without entries, and until the next one begins.
     publication: Option<Publication>,
     sweep: Sweep,
     waiters: Vec<Waiter>,
 }
 
-/// The pages of the layout, as the store has them.
+/// The pages of the placement, as the store has them.
 #[derive(Debug)]
 struct Publication {
     name: Name,
@@ -148,7 +148,7 @@ impl Machine for State {
             }
             Input::SessionDown => self.on_session_down(out),
             // This is the start of a shutdown, so clients stop coming while the work still finishes.
-            Input::Closing => self.layout.remove(&Keys::Prefix(String::new())),
+            Input::Closing => self.placement.remove(&Keys::Prefix(String::new())),
             Input::SessionUp { .. } | Input::Tick => {}
         }
         self.advance(context, out);
@@ -157,7 +157,7 @@ impl Machine for State {
     fn check_invariants(&self) {
         self.session.check_invariants(&self.pending);
         invariant(
-            self.publication.is_none() || !(self.session.is_down() || self.layout.is_empty()),
+            self.publication.is_none() || !(self.session.is_down() || self.placement.is_empty()),
             "a node has a publication only while it has a session and entries",
         );
         invariant(
@@ -165,7 +165,7 @@ impl Machine for State {
             "a sweep is marked as sent exactly while one of its requests is under way",
         );
         invariant(
-            !self.session.is_closing() || self.layout.is_empty(),
+            !self.session.is_closing() || self.placement.is_empty(),
             "a node publishes nothing during a shutdown",
         );
     }
@@ -175,7 +175,7 @@ impl Machine for State {
     }
 
     fn is_idle(&self) -> bool {
-        self.layout.is_empty() && self.sweep == Sweep::Done && self.waiters.is_empty()
+        self.placement.is_empty() && self.sweep == Sweep::Done && self.waiters.is_empty()
     }
 }
 
@@ -188,41 +188,41 @@ impl State {
             sweep_limit: operations_max.min(SWEEP_PAGES_MAX),
             session: SessionState::default(),
             pending: Pending::default(),
-            layout: Layout::default(),
+            placement: Placement::default(),
             publication: None,
             sweep: Sweep::Done,
             waiters: Vec::new(),
         }
     }
 
-    // Changes of the layout -----------------------------------------------------------------------
+    // Changes of the placement -----------------------------------------------------------------------
 
     fn on_publish(&mut self, caller: u64, values: Values, out: &mut Outputs) {
         if self.session.is_closing() {
             // An error would end the caller's `try_join!`, and with it the work that may still finish.
             return answer(caller, Ok(()), out);
         }
-        let total = self.layout.total_with(&values);
+        let total = self.placement.total_with(&values);
         if !total.is_allowed() {
             return answer(caller, Err(self.too_large(total)), out);
         }
-        let pages = values.into_iter().map(|(key, value)| self.layout.put(key, value)).collect();
+        let pages = values.into_iter().map(|(key, value)| self.placement.put(key, value)).collect();
         self.waiters.push(Waiter { caller, pages });
     }
 
     fn on_withdraw(&mut self, caller: u64, keys: &Keys) {
-        self.layout.remove(keys);
+        self.placement.remove(keys);
         // An earlier call may have withdrawn these keys, and its write may still be under way.
-        let pages = self.layout.withdrawals().collect();
+        let pages = self.placement.withdrawals().collect();
         self.waiters.push(Waiter { caller, pages });
     }
 
-    /// The pages have ended with the session. The layout stays, so the next session publishes it.
+    /// The pages have ended with the session. The placement stays, so the next session publishes it.
     fn on_session_down(&mut self, out: &mut Outputs) {
         self.pending.clear();
         self.abandon_publication(out);
         if planted(Bug::EntriesNotRepublished) {
-            self.layout = Layout::default();
+            self.placement = Placement::default();
         }
     }
 
@@ -238,7 +238,7 @@ impl State {
 
     fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {
         self.session.expire_timers(context.now);
-        if self.publication.is_some() && (self.layout.is_empty() || self.layout.is_uneven()) {
+        if self.publication.is_some() && (self.placement.is_empty() || self.placement.is_uneven()) {
             self.abandon_publication(out);
         }
         if !self.session.is_backing_off() {
@@ -251,24 +251,24 @@ impl State {
 
     fn begin_publication(&mut self, context: &Context<'_>) {
         let Some(session) = self.session.id() else { return };
-        if self.publication.is_some() || self.layout.is_empty() || self.session.is_on_hold() {
+        if self.publication.is_some() || self.placement.is_empty() || self.session.is_on_hold() {
             return;
         }
-        self.layout.repack();
+        self.placement.repack();
         // The initial pages have the changes of all waiters.
         for waiter in &mut self.waiters {
             waiter.pages.clear();
         }
-        let initial = self.layout.page_count();
+        let initial = self.placement.page_count();
         let name = context.unique_name(session);
         self.publication = Some(Publication { name, initial, pages: Vec::new(), is_refused: false });
     }
 
     fn send_writes(&mut self, out: &mut Outputs) {
         let Some(publication) = &mut self.publication else { return };
-        publication.pages.resize_with(self.layout.page_count(), StoredPage::default);
+        publication.pages.resize_with(self.placement.page_count(), StoredPage::default);
         let room = WRITES_MAX.saturating_sub(self.pending.iter().count());
-        let mut due: Vec<_> = self.layout.versions().filter(|page| !publication.has(*page)).collect();
+        let mut due: Vec<_> = self.placement.versions().filter(|page| !publication.has(*page)).collect();
         due.retain(|page| {
             let stored = &publication.pages[page.index];
             // A hold stops only the creation of pages.
@@ -278,7 +278,7 @@ impl State {
         due.sort_by_key(|page| publication.pages[page.index].version);
         for page in due.into_iter().take(room) {
             let stored = &mut publication.pages[page.index];
-            let entries = self.layout.entries_on(page.index);
+            let entries = self.placement.entries_on(page.index);
             if stored.stamp.is_none() && entries.is_empty() && page.index >= publication.initial {
                 stored.version = page.version;
                 continue;
@@ -300,7 +300,7 @@ impl State {
     fn may_sweep(&self) -> bool {
         let is_replaced = match &self.publication {
             Some(publication) => publication.is_complete() || publication.is_refused,
-            None => self.layout.is_empty(),
+            None => self.placement.is_empty(),
         };
         // A listing could miss a page whose creation is unresolved (C1).
         let is_old_write = |purpose: &Purpose| matches!(purpose, Purpose::Write { publication, .. } if !self.is_current(publication.as_str()));
@@ -329,7 +329,7 @@ impl State {
 
     fn answer_waiters(&mut self, out: &mut Outputs) {
         // Without a session, the store may still show the pages of the last one.
-        let is_cleared = self.layout.is_empty()
+        let is_cleared = self.placement.is_empty()
             && self.sweep == Sweep::Done
             && (!self.session.is_down() || self.session.is_closing());
         let shown = self.publication.as_ref().filter(|publication| publication.is_complete());
@@ -385,7 +385,7 @@ impl State {
                 stored.stamp = stamp;
                 stored.version = page.version;
                 if planted(Bug::PageWriteOvertaken) {
-                    stored.version = self.layout.versions().nth(page.index).map_or(0, |it| it.version);
+                    stored.version = self.placement.versions().nth(page.index).map_or(0, |it| it.version);
                 }
             }
             Ok(Outcome::Conflict(_)) => {
@@ -438,7 +438,7 @@ impl State {
             return self.session.back_off_until(now + BACK_OFF);
         }
         self.session.back_off_until(now + LONG_BACK_OFF);
-        if self.layout.is_empty() {
+        if self.placement.is_empty() {
             self.fail_waiters(error, |_| true, out);
         }
     }

@@ -92,11 +92,11 @@ const ROUNDS: usize = 100;
 
 collections! {
     pub(crate) STORED:
-    VALUES = Declaration::sole(LAYOUT, Rule::PORTABLE.by_age(Age::Rough));
+    VALUES = Declaration::sole(FIRST_SEGMENT, Rule::PORTABLE.by_age(Age::Rough));
 }
 
 /// The first segment of all collections of services. No recipe uses it.
-pub(crate) const LAYOUT: &str = Kind::Collection.segment();
+pub(crate) const FIRST_SEGMENT: &str = Kind::Collection.segment();
 
 /// Keeps small data of the service, such as a cursor or a setting. A write can require that a lock
 /// or leadership is still held.
@@ -242,7 +242,7 @@ fn check(txn: &Txn) -> Result<(), Error> {
 
 fn check_collection(collection: &Collection, subject: impl fmt::Display) -> Result<(), Error> {
     match collection.segments() {
-        [layout, _] if layout.as_str() == LAYOUT => Ok(()),
+        [first, _] if first.as_str() == FIRST_SEGMENT => Ok(()),
         _ => Err(Error::new(ErrorKind::InvalidInput, "commit")
             .on(subject)
             .because("it is not a collection of `store().collection(..)`; only guards may name other keys")),

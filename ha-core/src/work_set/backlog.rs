@@ -7,7 +7,7 @@
 
 use serde::Serialize;
 
-use super::layout::Layout;
+use super::collections::Collections;
 use super::lists::{List, behind_time, priority_of, ready_since, time_of};
 use super::record::Worker;
 use super::{Stats, settings};
@@ -62,10 +62,10 @@ pub struct Backlog {
 
 /// Reads the backlog of `name`. Returns `None` if there is no such work-set.
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Backlog>, Error> {
-    let (stored, layout) = settings::read(reading, name).await?;
-    let tallies = reading.all(&layout.tallies).await?;
+    let (stored, collections) = settings::read(reading, name).await?;
+    let tallies = reading.all(&collections.tallies).await?;
     let paused = reading.commands().await?.iter().any(|command| command.pauses(name.as_str()));
-    let processes = reading.all(&layout.workers).await?;
+    let processes = reading.all(&collections.workers).await?;
     if tallies.is_empty() && !paused && processes.is_empty() && stored.is_none() {
         return Ok(None);
     }
@@ -73,9 +73,9 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Backlo
     let workers = records.filter(|worker| worker.claims).count() as u64;
     let Stats { ready: waiting, claimed, done, dead } = Stats::of(&tallies);
     let Split { ready, delayed, queued } =
-        if waiting == 0 { Split::default() } else { split(reading, &layout, waiting).await? };
+        if waiting == 0 { Split::default() } else { split(reading, &collections, waiting).await? };
     // The age does not rely on the tallies, so it stays right if one of them was deleted by hand.
-    let since = oldest(reading, &layout).await?.map(Timestamp::from_millis);
+    let since = oldest(reading, &collections).await?.map(Timestamp::from_millis);
     let uncounted = waiting - ready - delayed - queued;
     Ok(Some(Backlog {
         ready,
@@ -87,14 +87,14 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<Backlo
         since,
         workers,
         paused,
-        has_keys: layout.has_keys(),
+        has_keys: collections.has_keys(),
         done,
     }))
 }
 
 /// How many done and cancelled items `name` remembers.
 pub(crate) async fn count_done(reading: &Reading, name: &Name) -> Result<u64, Error> {
-    Ok(Stats::of(&reading.all(&Layout::of(name, false).tallies).await?).done)
+    Ok(Stats::of(&reading.all(&Collections::of(name, false).tallies).await?).done)
 }
 
 #[derive(Default)]
@@ -105,20 +105,20 @@ struct Split {
 }
 
 /// Classifies `waiting` items. The sum is at most `waiting`.
-async fn split(reading: &Reading, layout: &Layout, waiting: u64) -> Result<Split, Error> {
+async fn split(reading: &Reading, collections: &Collections, waiting: u64) -> Result<Split, Error> {
     let now = reading.began().as_millis();
-    let mut delayed = Count::between(&layout.later, Some(behind_time(now)), None);
-    let mut due = Count::between(&layout.later, None, Some(behind_time(now)));
-    let mut at_once = Count::between(&layout.ready, None, None);
+    let mut delayed = Count::between(&collections.later, Some(behind_time(now)), None);
+    let mut due = Count::between(&collections.later, None, Some(behind_time(now)));
+    let mut at_once = Count::between(&collections.ready, None, None);
     let listed = |ready: u64| Split { ready, delayed: waiting - ready, queued: 0 };
     for _ in 0..PAGES {
         delayed.read_page(reading).await?;
-        if delayed.is_complete && !layout.has_keys() {
+        if delayed.is_complete && !collections.has_keys() {
             return Ok(listed(waiting.saturating_sub(delayed.items)));
         }
         due.read_page(reading).await?;
         at_once.read_page(reading).await?;
-        if due.is_complete && at_once.is_complete && !layout.has_keys() {
+        if due.is_complete && at_once.is_complete && !collections.has_keys() {
             return Ok(listed(waiting.min(due.items + at_once.items)));
         }
     }
@@ -161,13 +161,13 @@ impl<'a> Count<'a> {
 /// The time since which the oldest item is due.
 ///
 /// `ready` is sorted by priority before age. So the search jumps from one priority to the next.
-async fn oldest(reading: &Reading, layout: &Layout) -> Result<Option<u64>, Error> {
-    let first_delayed = reading.page(&layout.later, Page::by_name(1)).await?.items.pop();
+async fn oldest(reading: &Reading, collections: &Collections) -> Result<Option<u64>, Error> {
+    let first_delayed = reading.page(&collections.later, Page::by_name(1)).await?.items.pop();
     let first_due = first_delayed.and_then(|list| time_of(list.key().name()));
     let mut oldest = first_due.filter(|due| *due <= reading.began().as_millis());
     let mut page = Page::by_name(FIRST_LISTS);
     for _ in i8::MIN..=i8::MAX {
-        let Paged { items: lists, next } = reading.page(&layout.ready, page).await?;
+        let Paged { items: lists, next } = reading.page(&collections.ready, page).await?;
         oldest = lists.iter().filter_map(|list| ready_since(list.key().name())).chain(oldest).min();
         let Some(behind) = next.and_then(|last| behind_priority(&Name::internal(last))) else { break };
         page = Page::after(behind, FIRST_LISTS);

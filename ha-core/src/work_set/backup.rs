@@ -35,7 +35,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
-use super::layout::Layout;
+use super::collections::Collections;
 use super::lists::{List, due_name, has_kept, ready_name};
 use super::queues::{InQueue, PAGE, Parked, Place, Tail, Turn};
 use super::record::{Letter, Record, Stage, Tally};
@@ -57,7 +57,7 @@ pub(crate) fn pause() -> Key {
 
 /// The entry to pass to [`Rebuilt::new`].
 pub(crate) fn settings_of(name: &Name) -> Key {
-    Layout::new(name).settings
+    Collections::new(name).settings
 }
 
 /// Whether `item` existed at `cut`, and has been done since. This version of it cannot run again.
@@ -68,7 +68,7 @@ pub(crate) fn ends_after(item: &Entry, cut: Revision) -> bool {
 
 /// The items in one collection. The caller keeps their values, and names each by a `V`.
 pub(crate) struct Items<V> {
-    layout: Layout,
+    collections: Collections,
     /// A revision before the first reading.
     start: Revision,
     cut: Revision,
@@ -163,7 +163,7 @@ impl<V> Items<V> {
     /// The two places in which the work-set `name` can have items: without keys, and with keys.
     pub(crate) fn of(name: &Name, start: Revision) -> [Self; 2] {
         [false, true].map(|has_keys| Self {
-            layout: Layout::of(name, has_keys),
+            collections: Collections::of(name, has_keys),
             start,
             cut: start,
             items: BTreeMap::new(),
@@ -174,12 +174,12 @@ impl<V> Items<V> {
     }
 
     pub(crate) fn collection(&self) -> &Collection {
-        &self.layout.items
+        &self.collections.items
     }
 
     /// The collection to pass to [`note_blocked`](Self::note_blocked), before the first reading.
     pub(crate) fn blocked(&self) -> Option<&Collection> {
-        self.layout.queues().map(|queues| &queues.blocked)
+        self.collections.queues().map(|queues| &queues.blocked)
     }
 
     pub(crate) fn note_blocked(&mut self, entry: &Entry) {
@@ -188,8 +188,8 @@ impl<V> Items<V> {
 
     /// The collections to pass to [`note_order`](Self::note_order), after the last reading of items.
     pub(crate) fn ordered(&self) -> Vec<Collection> {
-        let tails = self.layout.queues().map(|queues| &queues.tails);
-        [&self.layout.ready, &self.layout.later, &self.layout.dead]
+        let tails = self.collections.queues().map(|queues| &queues.tails);
+        [&self.collections.ready, &self.collections.later, &self.collections.dead]
             .into_iter()
             .chain(tails)
             .cloned()
@@ -199,7 +199,7 @@ impl<V> Items<V> {
     /// The lists of done items, which the backup keeps. Read them between the cut and the second reading.
     /// They then name each item that is done, and a list may name too many.
     pub(crate) fn done_lists(&self) -> &Collection {
-        &self.layout.done
+        &self.collections.done
     }
 
     /// Notes a version from before the cut. `keep` stores its value.
@@ -284,11 +284,11 @@ impl<V> Items<V> {
 
     /// Takes the order of items from a list, a dead letter or the tail of a queue.
     pub(crate) fn note_order(&mut self, entry: &Entry) {
-        if self.layout.is_tail(entry.key()) {
+        if self.collections.is_tail(entry.key()) {
             self.queues_begun.insert(entry.key().name().clone(), entry.created());
             return;
         }
-        if *entry.key().collection() == self.layout.dead {
+        if *entry.key().collection() == self.collections.dead {
             let item = self.items.get_mut(entry.key().name());
             if let Some(item) = item.filter(|item| matches!(item.state, State::Dead { .. })) {
                 item.rank = entry.created().as_u64();
@@ -352,7 +352,7 @@ impl<V> Rebuilt<V> {
         let keys = settings.and_then(|entry| Settings::decode(entry).ok()).and_then(|it| it.keys);
         Self {
             collections: BTreeMap::new(),
-            tallies: Layout::new(name).tallies,
+            tallies: Collections::new(name).tallies,
             tally: Tally::default(),
             blocks_keys: keys != Some(OnDeadLetter::Skip),
             now,
@@ -369,7 +369,7 @@ impl<V> Rebuilt<V> {
     /// Adds the items, and all that follows from them. No item is claimed.
     pub(crate) fn add(&mut self, items: Items<V>) {
         let mut places = self.add_queues(&items);
-        let Items { layout, items, .. } = items;
+        let Items { collections, items, .. } = items;
         let mut lists: BTreeMap<(&Collection, Name), RankedList> = BTreeMap::new();
         let mut letters = Vec::new();
         for (id, item) in items {
@@ -382,7 +382,7 @@ impl<V> Rebuilt<V> {
                     list = self.list_of(&open, queue.as_ref());
                     is_refiled |= list != open.list;
                     if let Some(list) = &list {
-                        let ranked = lists.entry((layout.lists(open.due), list.clone())).or_default();
+                        let ranked = lists.entry((collections.lists(open.due), list.clone())).or_default();
                         ranked.bytes += open.payload_bytes as u64;
                         ranked.ids.push((item.rank, id.clone()));
                     }
@@ -398,7 +398,7 @@ impl<V> Rebuilt<V> {
             } else {
                 Value::Item(item.value)
             };
-            self.push_value(&layout.items, id, value);
+            self.push_value(&collections.items, id, value);
         }
         for ((collection, name), RankedList { bytes, mut ids }) in lists {
             ids.sort_unstable();
@@ -410,7 +410,7 @@ impl<V> Rebuilt<V> {
         }
         letters.sort_by_key(|(age, ..)| *age);
         for (_, id, letter) in letters {
-            self.push(&layout.dead, id, letter);
+            self.push(&collections.dead, id, letter);
         }
     }
 
@@ -425,7 +425,7 @@ impl<V> Rebuilt<V> {
     /// Adds a new queue for each key. Returns the places of the items in them.
     fn add_queues(&mut self, items: &Items<V>) -> BTreeMap<Name, InQueue> {
         let mut places = BTreeMap::new();
-        let Some(queues) = items.layout.queues() else { return places };
+        let Some(queues) = items.collections.queues() else { return places };
         for (key, Queue { blocker, mut open }) in items.queues(self.blocks_keys) {
             open.sort_unstable();
             let blocker = blocker.map(|(_, id)| id);
@@ -571,7 +571,7 @@ mod tests {
 
     fn order(mut items: Items<()>, tail_created: Option<u64>) -> Vec<String> {
         if let Some(created) = tail_created {
-            let tails = items.layout.queues().unwrap().tails.clone();
+            let tails = items.collections.queues().unwrap().tails.clone();
             items.note_order(&entry(&tails, "k", [created; 2], Tail::default().encode()));
         }
         let mut open = items.queues(true).pop_first().unwrap().1.open;

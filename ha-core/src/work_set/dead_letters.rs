@@ -13,7 +13,7 @@ use std::time::Duration;
 use serde::Serialize;
 use wildmatch::WildMatch;
 
-use super::layout::Layout;
+use super::collections::Collections;
 use super::record::{Letter, Record, Stage};
 use super::report::{ItemInfo, by_id, dead_items};
 use super::state::Edit;
@@ -192,8 +192,8 @@ impl<T> WorkSet<T> {
     ) -> Result<u64, Error> {
         self.refuse_observer(operation)?;
         let reading = Reading::begin(self.engine.shared());
-        let layout = self.read_layout().await?;
-        let mut scan = Scan::new(&reading, &layout, filter);
+        let collections = self.read_collections().await?;
+        let mut scan = Scan::new(&reading, &collections, filter);
         let edit = edit(scan.selection.clone());
         let mut count = 0;
         // An edit makes this process join the work-set, so none is made without ids.
@@ -204,7 +204,7 @@ impl<T> WorkSet<T> {
             }
             Ok::<_, Error>(count)
         };
-        if layout.has_keys() && matches!(edit, Edit::RedriveSelected(_)) {
+        if collections.has_keys() && matches!(edit, Edit::RedriveSelected(_)) {
             filter.ids.iter().flatten().try_for_each(|id| Name::parse(id).map(drop))?;
             let mut by_age = Vec::new();
             while !scan.is_done() {
@@ -241,8 +241,8 @@ pub(crate) async fn read(
 ) -> Result<DeadLetters, Error> {
     let after = after.map(Position::parse).transpose()?;
     let limit = limit.max(1);
-    let (_, layout) = settings::read(reading, name).await?;
-    let mut scan = Scan::new(reading, &layout, filter);
+    let (_, collections) = settings::read(reading, name).await?;
+    let mut scan = Scan::new(reading, &collections, filter);
     let mut matching = 0;
     let mut newest = BTreeSet::new();
     while !scan.is_done() {
@@ -256,7 +256,7 @@ pub(crate) async fn read(
     }
     let next = if newest.len() > limit { newest.iter().nth(1).map(Position::cursor) } else { None };
     let ids = newest.iter().rev().take(limit).map(|it| &it.id).collect();
-    let items = dead_items(reading, &layout, ids).await?;
+    let items = dead_items(reading, &collections, ids).await?;
     Ok(DeadLetters { matching, items, next })
 }
 
@@ -294,7 +294,7 @@ impl Position {
 /// One pass over the dead letters of a work-set.
 struct Scan<'a> {
     reading: &'a Reading,
-    layout: &'a Layout,
+    collections: &'a Collections,
     selection: Selection,
     ids: Option<&'a BTreeSet<String>>,
     /// `None` behind the last page.
@@ -302,11 +302,11 @@ struct Scan<'a> {
 }
 
 impl<'a> Scan<'a> {
-    fn new(reading: &'a Reading, layout: &'a Layout, filter: &'a DeadLetterFilter) -> Self {
+    fn new(reading: &'a Reading, collections: &'a Collections, filter: &'a DeadLetterFilter) -> Self {
         let selection = Selection { condition: filter.condition.clone(), now: reading.began() };
         Self {
             reading,
-            layout,
+            collections,
             selection,
             ids: filter.ids.as_ref(),
             page: Some(Page::by_name(Page::MAX_LIMIT)),
@@ -320,7 +320,7 @@ impl<'a> Scan<'a> {
     /// Returns the chosen dead letters of the next page.
     async fn next(&mut self) -> Result<Vec<Position>, Error> {
         let Some(page) = self.page.take() else { return Ok(Vec::new()) };
-        let Paged { items: letters, next } = self.reading.page(&self.layout.dead, page).await?;
+        let Paged { items: letters, next } = self.reading.page(&self.collections.dead, page).await?;
         self.page = next.map(|last| Page::after(Name::internal(last), Page::MAX_LIMIT));
         let mut chosen = Vec::new();
         let mut undated = Vec::new();
@@ -337,7 +337,7 @@ impl<'a> Scan<'a> {
             }
         }
         // If an earlier release has buried an item, only the item itself has the time.
-        let items = by_id(self.reading, self.layout, undated.iter().map(|it| &it.id).collect()).await?;
+        let items = by_id(self.reading, self.collections, undated.iter().map(|it| &it.id).collect()).await?;
         let selected = items.iter().filter(|item| self.selection.has(&Record::view(item)));
         let selected: BTreeSet<&Name> = selected.map(|item| item.key().name()).collect();
         chosen.extend(undated.into_iter().filter(|it| selected.contains(&it.id)));

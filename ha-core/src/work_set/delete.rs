@@ -16,7 +16,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::layout::Layout;
+use super::collections::Collections;
 use super::lists::{List, time_of};
 use super::queues::Queues;
 use super::record::{Record, Stage, Tally, Worker};
@@ -85,21 +85,21 @@ impl<T> WorkSet<T> {
     pub async fn remove_done(&self, age: Duration) -> Result<u64, Error> {
         self.refuse_observer(REMOVE)?;
         let reading = Reading::begin(self.engine.shared());
-        let layout = self.read_layout().await?;
+        let collections = self.read_collections().await?;
         let time = reading.began().as_millis().saturating_sub(age.as_millis().try_into().unwrap_or(u64::MAX));
         let mut page = Page::by_name(Page::MAX_LIMIT / 10);
         let mut count = 0;
         loop {
             let lineage = self.engine.shared().lineage();
             // The lists are in the order of their times, and no item is younger than its list.
-            let mut lists = reading.page(&layout.done, page.clone()).await?.items;
+            let mut lists = reading.page(&collections.done, page.clone()).await?.items;
             lists.retain(|list| time_of(list.key().name()).is_some_and(|at| at <= time));
             let Some(last) = lists.last() else { return Ok(count) };
             page = Page::after(last.key().name().clone(), page.limit());
             let ids = lists.iter().filter_map(|list| List::decode(list.value())).flat_map(|list| list.ids);
             let found = self.edit(REMOVE, ids.collect(), Edit::RemoveDoneBy(time)).await?;
             count += found.iter().flatten().count() as u64;
-            self.delete_rest(Rest { lists, ..Rest::default() }, &layout, lineage).await?;
+            self.delete_rest(Rest { lists, ..Rest::default() }, &collections, lineage).await?;
         }
     }
 
@@ -110,17 +110,19 @@ impl<T> WorkSet<T> {
         for round in 0..ROUNDS {
             let reading = Reading::begin(shared);
             let lineage = shared.lineage();
-            let layout = self.read_layout().await?;
-            let other = Layout::of(name, !layout.has_keys());
-            self.refuse_workers(&reading, &reading.all(&layout.workers).await?).await?;
+            let collections = self.read_collections().await?;
+            let other = Collections::of(name, !collections.has_keys());
+            self.refuse_workers(&reading, &reading.all(&collections.workers).await?).await?;
             if edit == Edit::RemoveDone {
                 self.refuse_items(self.stats().await?)?;
             }
-            self.remove_items(&reading, &layout, &edit).await?;
+            self.remove_items(&reading, &collections, &edit).await?;
             self.remove_strays(&reading, &other, &edit, lineage).await?;
-            let has_queues = self.end_queues(&reading, &layout).await?;
-            let mut rest = Rest::read(&reading, &layout, &other, name).await?;
-            if has_any(&reading, [&layout.items, &other.items]).await? && !planted(Bug::DeletedBesideItems) {
+            let has_queues = self.end_queues(&reading, &collections).await?;
+            let mut rest = Rest::read(&reading, &collections, &other, name).await?;
+            if has_any(&reading, [&collections.items, &other.items]).await?
+                && !planted(Bug::DeletedBesideItems)
+            {
                 continue;
             }
             if rest.is_empty() {
@@ -130,7 +132,7 @@ impl<T> WorkSet<T> {
             if has_queues {
                 rest.settings.clear();
             }
-            self.delete_rest(rest, &layout, lineage).await?;
+            self.delete_rest(rest, &collections, lineage).await?;
         }
         Err(self.error(ErrorKind::InUse, DELETE, "other processes go on writing to it; stop them first"))
     }
@@ -171,10 +173,15 @@ impl<T> WorkSet<T> {
         Err(self.error(ErrorKind::InUse, DELETE, &reason))
     }
 
-    async fn remove_items(&self, reading: &Reading, layout: &Layout, edit: &Edit) -> Result<(), Error> {
+    async fn remove_items(
+        &self,
+        reading: &Reading,
+        collections: &Collections,
+        edit: &Edit,
+    ) -> Result<(), Error> {
         let mut page = Page::by_name(Page::MAX_LIMIT / 10);
         loop {
-            let items = reading.page(&layout.items, page.clone()).await?;
+            let items = reading.page(&collections.items, page.clone()).await?;
             let ids: Vec<Name> = items.items.iter().map(|item| item.key().name().clone()).collect();
             let Some(last) = ids.last().cloned() else { return Ok(()) };
             self.edit(DELETE, ids, edit.clone()).await?;
@@ -187,7 +194,7 @@ impl<T> WorkSet<T> {
     async fn remove_strays(
         &self,
         reading: &Reading,
-        other: &Layout,
+        other: &Collections,
         edit: &Edit,
         lineage: Lineage,
     ) -> Result<(), Error> {
@@ -197,8 +204,8 @@ impl<T> WorkSet<T> {
     }
 
     /// Has the machine move all turns on. Returns whether there are queues after that.
-    async fn end_queues(&self, reading: &Reading, layout: &Layout) -> Result<bool, Error> {
-        let Some(queues) = layout.queues() else { return Ok(false) };
+    async fn end_queues(&self, reading: &Reading, collections: &Collections) -> Result<bool, Error> {
+        let Some(queues) = collections.queues() else { return Ok(false) };
         // The queue of a paused key would not move.
         for window in reading.all(&queues.windows).await? {
             self.set_key_limit(window.key().name().as_str(), None).await?;
@@ -213,7 +220,12 @@ impl<T> WorkSet<T> {
 
     /// Stops at the first conflict. A rollback could restore items whose lists were read as spare,
     /// so each request is bound to `lineage`.
-    async fn delete_rest(&self, rest: Rest, layout: &Layout, lineage: Lineage) -> Result<(), Error> {
+    async fn delete_rest(
+        &self,
+        rest: Rest,
+        collections: &Collections,
+        lineage: Lineage,
+    ) -> Result<(), Error> {
         let shared = self.engine.shared();
         let client = Client::of(self.engine.shared());
         let delete =
@@ -226,7 +238,8 @@ impl<T> WorkSet<T> {
             // Tallies that do not fit into one request are summed up first, so that the counts are
             // right in between. The next round deletes the sums.
             for tallies in rest.tallies.chunks(batch) {
-                let key = layout.tallies.key(Name::internal(format!("sum-{:x}", shared.runtime().random())));
+                let key =
+                    collections.tallies.key(Name::internal(format!("sum-{:x}", shared.runtime().random())));
                 let sum = Txn::new().create_persistent(key, Tally::sum(tallies).encode(), Naming::Unique);
                 txns.push(tallies.iter().fold(sum, delete));
             }
@@ -264,23 +277,34 @@ struct Rest {
 }
 
 impl Rest {
-    async fn read(reading: &Reading, layout: &Layout, other: &Layout, name: &Name) -> Result<Self, Error> {
+    async fn read(
+        reading: &Reading,
+        collections: &Collections,
+        other: &Collections,
+        name: &Name,
+    ) -> Result<Self, Error> {
         let mut lists = Vec::new();
-        let mut collections = Vec::from_iter(other.queues().into_iter().flat_map(Queues::all));
-        for it in [layout, other] {
-            collections.extend([&it.ready, &it.later, &it.claims, &it.done, &it.dead]);
+        let mut sources = Vec::from_iter(other.queues().into_iter().flat_map(Queues::all));
+        for it in [collections, other] {
+            sources.extend([&it.ready, &it.later, &it.claims, &it.done, &it.dead]);
         }
-        for collection in collections {
+        for collection in sources {
             lists.extend(reading.all(collection).await?);
         }
         let mut settings = Vec::new();
         let pause = standing_key(Kind::WorkSet, name);
-        for key in [&layout.settings, &layout.cancellations, &layout.outlived, &layout.crashes, &pause] {
+        for key in [
+            &collections.settings,
+            &collections.cancellations,
+            &collections.outlived,
+            &collections.crashes,
+            &pause,
+        ] {
             settings.extend(reading.one(key).await?);
         }
-        settings.extend(reading.all(layout.ledger.collection()).await?);
-        let workers = reading.all(&layout.workers).await?;
-        let tallies = reading.all(&layout.tallies).await?;
+        settings.extend(reading.all(collections.ledger.collection()).await?);
+        let workers = reading.all(&collections.workers).await?;
+        let tallies = reading.all(&collections.tallies).await?;
         Ok(Self { workers, lists, tallies, settings })
     }
 

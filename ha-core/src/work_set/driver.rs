@@ -50,7 +50,7 @@ impl Driver for State {
 
     /// A claim does not write its item, and one that is lost only lets the item be claimed again.
     fn is_lasting(txn: &Txn) -> bool {
-        txn.operations().iter().any(|operation| super::layout::has_items(operation.key().collection()))
+        txn.operations().iter().any(|operation| super::collections::has_items(operation.key().collection()))
     }
 
     fn deliver(engine: &Arc<Engine<Self>>, delivery: Delivery, life: Option<&Arc<Lifetime>>) {

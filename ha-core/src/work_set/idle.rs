@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::Settings;
 use super::backlog::Backlog;
-use super::layout::Layout;
+use super::collections::Collections;
 use super::lists::Bundle;
 use super::record::{Condition, Worker};
 use crate::error::Error;
@@ -33,15 +33,15 @@ pub(super) fn should_claim(backlog: &Backlog, settings: Settings, now: Timestamp
 
 /// Returns the nodes of the idle workers, if no worker makes progress. It takes [`IDLE_FOR`] if
 /// some worker holds nothing.
-pub(super) async fn workers(reading: &Reading, layout: &Layout) -> Result<Vec<String>, Error> {
-    let before = tallies(reading, layout).await?;
-    let claims = reading.all(&layout.claims).await?;
+pub(super) async fn workers(reading: &Reading, collections: &Collections) -> Result<Vec<String>, Error> {
+    let before = tallies(reading, collections).await?;
+    let claims = reading.all(&collections.claims).await?;
     let holder = |list: &Entry| Bundle::decode(list.value())?.holder(list.key().name());
     let busy: BTreeSet<Name> = claims.iter().filter_map(holder).collect();
     // The ready items may be suspects, which a node with crashes leaves to others.
     let takes_any = |it: Worker| it.claims && it.condition != Condition::Failing && it.crashes == 0;
     let mut idle = Vec::new();
-    for worker in reading.all(&layout.workers).await? {
+    for worker in reading.all(&collections.workers).await? {
         if Worker::decode(worker.value()).is_some_and(takes_any)
             && !busy.contains(worker.key().name())
             && let Some(session) = worker.owner()
@@ -55,15 +55,15 @@ pub(super) async fn workers(reading: &Reading, layout: &Layout) -> Result<Vec<St
         return Ok(idle);
     }
     within(&**reading.shared().runtime(), IDLE_FOR, reading.shared().until_closed()).await;
-    Ok(if tallies(reading, layout).await? == before { idle } else { Vec::new() })
+    Ok(if tallies(reading, collections).await? == before { idle } else { Vec::new() })
 }
 
 /// When the tally of each worker was written. Processes that only add items are left out.
-async fn tallies(reading: &Reading, layout: &Layout) -> Result<BTreeMap<Name, Revision>, Error> {
-    let workers = reading.all(&layout.workers).await?;
+async fn tallies(reading: &Reading, collections: &Collections) -> Result<BTreeMap<Name, Revision>, Error> {
+    let workers = reading.all(&collections.workers).await?;
     let claimers = workers.iter().filter(|entry| Worker::decode(entry.value()).is_some_and(|it| it.claims));
     let claimers: BTreeSet<&Name> = claimers.map(|entry| entry.key().name()).collect();
     let tallies =
-        reading.all(&layout.tallies).await?.into_iter().filter(|it| claimers.contains(it.key().name()));
+        reading.all(&collections.tallies).await?.into_iter().filter(|it| claimers.contains(it.key().name()));
     Ok(tallies.map(|tally| (tally.key().name().clone(), tally.stamp().modified())).collect())
 }

@@ -6,8 +6,8 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::WorkSet;
+use super::collections::Collections;
 use super::fields::Fields;
-use super::layout::Layout;
 use super::lists::turns_name;
 use super::queues::{KEY_BYTES, Notice};
 use super::settings::unreadable;
@@ -166,7 +166,8 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn key_limits(&self) -> Result<BTreeMap<String, u32>, Error> {
-        let Some(entry) = Reading::begin(self.engine.shared()).one(&self.layout().settings).await? else {
+        let Some(entry) = Reading::begin(self.engine.shared()).one(&self.collections().settings).await?
+        else {
             return Ok(BTreeMap::new());
         };
         let limits = Fields::decode(&entry).and_then(|fields| KeyLimits::of(&fields));
@@ -191,8 +192,8 @@ impl<T> WorkSet<T> {
     /// A key that was paused has no running item, whose worker would look for room. So a list without a
     /// living worker asks for that. All workers look for such lists when the settings change.
     fn ask_for_review(&self, key: &Name) -> Txn {
-        let layout = Layout::of(self.engine.name(), true);
-        let Some(queues) = layout.queues() else { return Txn::new() };
+        let collections = Collections::of(self.engine.name(), true);
+        let Some(queues) = collections.queues() else { return Txn::new() };
         let name = turns_name(&Name::internal("_limit"), self.engine.shared().runtime().random());
         let value = Notice::encode_all(&[Notice::Review(key.clone())]);
         Txn::new().create_persistent(queues.turns.key(name), value, Naming::Unique)

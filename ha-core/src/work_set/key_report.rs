@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use super::collections::Collections;
 use super::item::known;
 use super::key_limits::KeyLimits;
-use super::layout::Layout;
 use super::queues::{InQueue, PAGE, Parked, Place, Queues, Tail};
 use super::record::{Record, Stage};
 use super::report::{Worker, by_id, claims};
@@ -63,11 +63,11 @@ struct Running {
 /// The keys with limits of their own, and then those that run several items under the default.
 pub(super) async fn limited_keys(
     reading: &Reading,
-    layout: &Layout,
+    collections: &Collections,
     settings: Option<&Entry>,
 ) -> Result<Vec<LimitedKey>, Error> {
     let limits = KeyLimits::in_settings(settings);
-    let Some(queues) = layout.queues() else { return Ok(Vec::new()) };
+    let Some(queues) = collections.queues() else { return Ok(Vec::new()) };
     if !limits.are_used() {
         return Ok(Vec::new());
     }
@@ -77,7 +77,7 @@ pub(super) async fn limited_keys(
             keys.insert(tail.key().name().clone());
         }
     }
-    let running = running(reading, layout, usize::MAX).await?;
+    let running = running(reading, collections, usize::MAX).await?;
     let blocked = reading.page(&queues.blocked, Page::by_name(Page::MAX_LIMIT)).await?.items;
     let blocked = Vec::from_iter(blocked.iter().filter_map(|entry| Parked::decode(entry.value())));
     let keys = Vec::from_iter(keys);
@@ -88,7 +88,7 @@ pub(super) async fn limited_keys(
         let running = running.iter().filter(|it| it.queue.key == *key).count() as u64;
         let dead = blocked.iter().filter(|it| it.turn.key == *key).count() as u64;
         let open = match queue {
-            Some(queue) => queue.count(reading, layout, &mut budget).await?,
+            Some(queue) => queue.count(reading, collections, &mut budget).await?,
             None => 0,
         };
         let waiting = open.saturating_sub(running + dead);
@@ -100,22 +100,22 @@ pub(super) async fn limited_keys(
 /// Finds an item that has waited for its key for at least `least`. Paused keys are left out.
 pub(super) async fn long_wait(
     reading: &Reading,
-    layout: &Layout,
+    collections: &Collections,
     settings: Option<&Entry>,
     least: Duration,
 ) -> Result<Option<KeyWait>, Error> {
-    let Some(queues) = layout.queues() else { return Ok(None) };
+    let Some(queues) = collections.queues() else { return Ok(None) };
     let limits = KeyLimits::in_settings(settings);
     let mut seen = BTreeSet::new();
     for Running { id, queue: InQueue { key, place }, worker } in
-        running(reading, layout, OLDEST_CLAIMS).await?
+        running(reading, collections, OLDEST_CLAIMS).await?
     {
         if limits.of_key(&key) > 0
             && let Some(worker) = worker
             && let Place::Admitted { position, .. } = place
             && seen.insert(key.clone())
             && let Some(queue) = Queue::read(reading, queues, &key).await?
-            && let Some(since) = queue.waits_since(position, reading, layout).await?
+            && let Some(since) = queue.waits_since(position, reading, collections).await?
             && reading.began().saturating_since(since) >= least
         {
             return Ok(Some(KeyWait { key, since, running: id, worker }));
@@ -125,14 +125,14 @@ pub(super) async fn long_wait(
 }
 
 /// The items with keys among the `most` oldest claims, the oldest first.
-async fn running(reading: &Reading, layout: &Layout, most: usize) -> Result<Vec<Running>, Error> {
-    let claims = Box::pin(claims(reading, layout)).await?;
+async fn running(reading: &Reading, collections: &Collections, most: usize) -> Result<Vec<Running>, Error> {
+    let claims = Box::pin(claims(reading, collections)).await?;
     let mut ids = Vec::from_iter(claims.keys());
     ids.sort_by_key(|id| claims[*id].iter().map(|claim| claim.token).max());
     let mut running = Vec::new();
     // A claim list still names the items of it that have ended.
     for ids in ids.chunks(most.min(Page::MAX_LIMIT)).take(OLDEST_CLAIMS) {
-        for entry in by_id(reading, layout, ids.to_vec()).await? {
+        for entry in by_id(reading, collections, ids.to_vec()).await? {
             let id = entry.key().name();
             let record = Record::view(&entry);
             if let Some(claim) = claims[id].iter().find(|claim| record.is_open_in(&claim.list))
@@ -166,7 +166,12 @@ impl<'a> Queue<'a> {
     }
 
     /// Counts the items that have a turn, or wait for one. It reads them if the `budget` allows that.
-    async fn count(&self, reading: &Reading, layout: &Layout, budget: &mut u64) -> Result<u64, Error> {
+    async fn count(
+        &self,
+        reading: &Reading,
+        collections: &Collections,
+        budget: &mut u64,
+    ) -> Result<u64, Error> {
         let (turns, from) = match &self.window {
             Some(window) => (window.slots.len() as u64, window.next),
             None => (1, self.first_stored(reading).await?),
@@ -174,14 +179,14 @@ impl<'a> Queue<'a> {
         let positions = self.tail.end().saturating_sub(from);
         if positions <= *budget {
             *budget -= positions;
-            return Ok(turns + self.waiting(from, positions, reading, layout).await?.len() as u64);
+            return Ok(turns + self.waiting(from, positions, reading, collections).await?.len() as u64);
         }
         if self.window.is_some() {
             return Ok(turns + positions);
         }
         // The turn may be anywhere in the first page.
         let first = positions.min(PAGE);
-        Ok(turns + self.waiting(from, first, reading, layout).await?.len() as u64 + positions - first)
+        Ok(turns + self.waiting(from, first, reading, collections).await?.len() as u64 + positions - first)
     }
 
     /// The first position whose id is still stored. Pages are deleted from the front, as their
@@ -204,10 +209,10 @@ impl<'a> Queue<'a> {
         &self,
         running: u64,
         reading: &Reading,
-        layout: &Layout,
+        collections: &Collections,
     ) -> Result<Option<Timestamp>, Error> {
         let from = self.window.as_ref().map_or(running.saturating_add(1), |window| window.next);
-        let waiting = self.waiting(from, DEPTH, reading, layout).await?;
+        let waiting = self.waiting(from, DEPTH, reading, collections).await?;
         Ok(waiting.first().and_then(|record| {
             let Stage::Open { due } = record.stage else { return None };
             known(record.times.added.max(due))
@@ -220,7 +225,7 @@ impl<'a> Queue<'a> {
         from: u64,
         count: u64,
         reading: &Reading,
-        layout: &Layout,
+        collections: &Collections,
     ) -> Result<Vec<Record>, Error> {
         let positions = from..from.saturating_add(count).min(self.tail.end());
         let mut ids = BTreeMap::new();
@@ -233,7 +238,7 @@ impl<'a> Queue<'a> {
             };
             ids.extend((start..).zip(page.ids).filter(|(position, _)| positions.contains(position)));
         }
-        let entries = by_id(reading, layout, Vec::from_iter(BTreeSet::from_iter(ids.values()))).await?;
+        let entries = by_id(reading, collections, Vec::from_iter(BTreeSet::from_iter(ids.values()))).await?;
         let mut waiting = BTreeMap::new();
         for entry in entries {
             let record = Record::read(&entry);

@@ -17,7 +17,7 @@
 // `changes.rs`            replacing, postponing, cancelling, redriving and removing items
 // `dead_letters.rs`       finding, redriving and deleting dead letters by a filter
 // `delete.rs`             deleting the work-set
-// `layout.rs`             the collections
+// `collections.rs`        the collections
 // `record.rs`, `lists.rs` the stored format, with `queues.rs`, `window.rs`, `fields.rs`, `headers.rs`
 //                         and `history.rs`
 // `report.rs`             the view of operators, with `key_report.rs`
@@ -28,6 +28,7 @@ pub(crate) mod backlog;
 pub(crate) mod backup;
 mod changes;
 mod claim;
+pub(crate) mod collections;
 pub(crate) mod dead_letters;
 mod delete;
 mod driver;
@@ -40,7 +41,6 @@ mod idle;
 mod item;
 mod key_limits;
 pub(crate) mod key_report;
-pub(crate) mod layout;
 mod lists;
 pub(crate) mod moving;
 mod options;
@@ -94,8 +94,8 @@ use crate::store::Watch;
 use crate::stored::Kind;
 use crate::view::View;
 use claim::Ticket;
+use collections::Collections;
 use driver::WorkSetCallers;
-use layout::Layout;
 use lists::List;
 use options::Policy;
 use record::{Record, Stage};
@@ -324,10 +324,10 @@ impl<T: Serialize> WorkSet<T> {
         let Some(first) = existing.iter().flatten().next() else {
             return Ok(vec![Added::New; existing.len()]);
         };
-        let layout = Layout::of(self.engine.name(), first.has_keys);
+        let collections = Collections::of(self.engine.name(), first.has_keys);
         // This call may have added even the known items, if the answer to a request was stale.
         let statuses =
-            self.statuses(&layout, &known).await.map_err(|error| error.with_effect(Effect::Unknown))?;
+            self.statuses(&collections, &known).await.map_err(|error| error.with_effect(Effect::Unknown))?;
         let mut statuses = statuses.into_iter();
         let added = |existing: &Option<_>| match existing {
             Some(_) => statuses.next().map_or(Added::New, Added::Known),
@@ -530,12 +530,12 @@ impl<T> WorkSet<T> {
     /// It only reads.
     pub async fn get(&self, id: &str) -> Result<Option<Seen<T>>, Error> {
         let id = Name::parse(id)?;
-        let (layout, mut entry) = self.find(&id).await?;
+        let (collections, mut entry) = self.find(&id).await?;
         while let Some(found) = entry {
             let record = Record::read(&found);
-            let is_claimed = self.statuses(&layout, &[(&id, &record)]).await?.contains(&Status::Claimed);
+            let is_claimed = self.statuses(&collections, &[(&id, &record)]).await?.contains(&Status::Claimed);
             // A removal also takes an id out of its list. Only an unchanged item proves a claim.
-            entry = if is_claimed { self.read(&layout.items, &id).await? } else { Some(found.clone()) };
+            entry = if is_claimed { self.read(&collections.items, &id).await? } else { Some(found.clone()) };
             if entry.as_ref().is_some_and(|now| now.stamp() == found.stamp()) {
                 return Ok(Some(Seen::new(id.as_str(), record, is_claimed)));
             }
@@ -554,12 +554,12 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn stats(&self) -> Result<Stats, Error> {
-        let layout = self.layout();
+        let collections = self.collections();
         let mut tallies = Vec::<Entry>::new();
         loop {
             let after = tallies.last().map(|entry| entry.key().name().clone());
             let listing =
-                self.list(&layout.tallies, Page::new(Order::Name { after }, Page::MAX_LIMIT)).await?;
+                self.list(&collections.tallies, Page::new(Order::Name { after }, Page::MAX_LIMIT)).await?;
             let has_more = listing.has_more();
             tallies.extend(listing.into_entries());
             if !has_more {
@@ -582,8 +582,8 @@ impl<T> WorkSet<T> {
     pub async fn wait_for(&self, id: &str) -> Result<Option<Status>, Error> {
         let name = Name::parse(id)?;
         let is_open = |entry: &Entry| matches!(Record::view(entry).stage, Stage::Open { .. });
-        let layout = self.likely_layout();
-        let key = layout.items.key(name.clone());
+        let collections = self.likely_collections();
+        let key = collections.items.key(name.clone());
         let mut view = View::default();
         let mut watch = Watch::open(self.engine.shared(), WatchTarget::Entry(key.clone()));
         while let Some(event) = watch.next().await {
@@ -595,7 +595,7 @@ impl<T> WorkSet<T> {
                 if !entry.as_ref().is_some_and(is_open) {
                     return Ok(entry.map(|entry| Status::of(&Record::read(&entry), false)));
                 }
-                if now.items != layout.items {
+                if now.items != collections.items {
                     // The item is in the other collection, or a worker has moved it there.
                     return Box::pin(self.wait_for(id)).await;
                 }
@@ -613,7 +613,7 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn wait_drained(&self) -> Result<Stats, Error> {
-        let target = WatchTarget::Collection(self.layout().tallies);
+        let target = WatchTarget::Collection(self.collections().tallies);
         let mut watch = Watch::open(self.engine.shared(), target);
         let mut view = View::default();
         while let Some(event) = watch.next().await {
@@ -642,40 +642,47 @@ impl<T> WorkSet<T> {
     pub async fn dead_letters(&self, after: Option<&str>, limit: usize) -> Result<Vec<Seen<T>>, Error> {
         let page = Page::new(Order::Name { after: after.map(Name::parse).transpose()? }, limit);
         let mut letters = Vec::new();
-        for entry in self.list(&self.read_layout().await?.dead, page).await?.into_entries() {
+        for entry in self.list(&self.read_collections().await?.dead, page).await?.into_entries() {
             letters.extend(self.get(entry.key().name().as_str()).await?);
         }
         Ok(letters)
     }
 
     /// Reads an item, and returns it with the collections of the work-set.
-    async fn find(&self, id: &Name) -> Result<(Layout, Option<Entry>), Error> {
-        let guess = self.likely_layout();
+    async fn find(&self, id: &Name) -> Result<(Collections, Option<Entry>), Error> {
+        let guess = self.likely_collections();
         if let Some(entry) = self.read(&guess.items, id).await? {
             return Ok((guess, Some(entry)));
         }
-        let layout = self.read_layout().await?;
-        let entry = if layout.items == guess.items { None } else { self.read(&layout.items, id).await? };
-        Ok((layout, entry))
+        let collections = self.read_collections().await?;
+        let entry =
+            if collections.items == guess.items { None } else { self.read(&collections.items, id).await? };
+        Ok((collections, entry))
     }
 
     /// The collections of the work-set as a reader has last seen them.
-    fn likely_layout(&self) -> Layout {
-        Layout::of(self.engine.name(), self.engine.callers.had_keys.load(Ordering::Relaxed))
+    fn likely_collections(&self) -> Collections {
+        Collections::of(self.engine.name(), self.engine.callers.had_keys.load(Ordering::Relaxed))
     }
 
     /// Reads whether the work-set has keys, and returns its collections.
-    async fn read_layout(&self) -> Result<Layout, Error> {
-        let key = self.layout().settings;
+    async fn read_collections(&self) -> Result<Collections, Error> {
+        let key = self.collections().settings;
         let has_keys = settings::has_keys(self.read(key.collection(), key.name()).await?.as_ref());
         self.engine.callers.had_keys.store(has_keys, Ordering::Relaxed);
-        Ok(Layout::of(self.engine.name(), has_keys))
+        Ok(Collections::of(self.engine.name(), has_keys))
     }
 
     /// Finds the status of items that were read. An open item is claimed if its list lacks its id.
-    async fn statuses(&self, layout: &Layout, items: &[(&Name, &Record)]) -> Result<Vec<Status>, Error> {
+    async fn statuses(
+        &self,
+        collections: &Collections,
+        items: &[(&Name, &Record)],
+    ) -> Result<Vec<Status>, Error> {
         let list_of = |record: &Record| match record.stage {
-            Stage::Open { due } if !record.is_kept() => Some(layout.lists(due).key(record.list.clone()?)),
+            Stage::Open { due } if !record.is_kept() => {
+                Some(collections.lists(due).key(record.list.clone()?))
+            }
             _ => None,
         };
         let wanted = BTreeSet::from_iter(items.iter().filter_map(|(_, record)| list_of(record)));
@@ -726,8 +733,8 @@ impl<T> WorkSet<T> {
     }
 
     /// The collections of a work-set without keys. Its settings and tallies are the same with keys.
-    fn layout(&self) -> Layout {
-        Layout::new(self.engine.name())
+    fn collections(&self) -> Collections {
+        Collections::new(self.engine.name())
     }
 
     async fn read(&self, collection: &Collection, name: &Name) -> Result<Option<Entry>, Error> {

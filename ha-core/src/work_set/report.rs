@@ -5,9 +5,9 @@ use std::ops::Bound;
 
 use serde::Serialize;
 
+use super::collections::Collections;
 use super::item::known;
 use super::key_report::{LimitedKey, limited_keys};
-use super::layout::Layout;
 use super::lists::Bundle;
 use super::moving::is_copied;
 use super::queues::Parked;
@@ -159,16 +159,16 @@ pub(super) struct Claimed {
 type Claims = BTreeMap<Name, Vec<Claimed>>;
 
 pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSetInfo>, Error> {
-    let (stored, layout) = settings::read(reading, name).await?;
-    let tallies = reading.all(&layout.tallies).await?;
-    let workers: Vec<Worker> = workers(reading, &layout).await?.into_values().collect();
+    let (stored, collections) = settings::read(reading, name).await?;
+    let tallies = reading.all(&collections.tallies).await?;
+    let workers: Vec<Worker> = workers(reading, &collections).await?.into_values().collect();
     let paused = reading.commands().await?.iter().any(|command| command.pauses(name.as_str()));
     let is_there = paused || stored.is_some() || !tallies.is_empty() || !workers.is_empty();
-    let limited_keys = Box::pin(limited_keys(reading, &layout, stored.as_ref())).await?;
+    let limited_keys = Box::pin(limited_keys(reading, &collections, stored.as_ref())).await?;
     let settings = stored.map_or(Some(Settings::default()), |entry| Settings::decode(&entry).ok());
-    let blocked_keys = blocked_keys(reading, &layout, settings).await?;
+    let blocked_keys = blocked_keys(reading, &collections, settings).await?;
     let counts = Stats::of(&tallies);
-    let interrupted_keys = interrupted_keys(reading, &layout).await?;
+    let interrupted_keys = interrupted_keys(reading, &collections).await?;
     Ok(is_there.then_some(WorkSetInfo {
         counts,
         paused,
@@ -183,11 +183,12 @@ pub(crate) async fn read(reading: &Reading, name: &Name) -> Result<Option<WorkSe
 /// A key whose handler has ended or died is left out, because the next worker frees it.
 pub(super) async fn interrupted_keys(
     reading: &Reading,
-    layout: &Layout,
+    collections: &Collections,
 ) -> Result<Vec<InterruptedKey>, Error> {
-    let Some(queues) = layout.queues() else { return Ok(Vec::new()) };
+    let Some(queues) = collections.queues() else { return Ok(Vec::new()) };
     let entries = reading.page(&queues.interrupted, Page::by_name(BLOCKED_KEYS)).await?.items;
-    let claims = if entries.is_empty() { Claims::new() } else { Box::pin(claims(reading, layout)).await? };
+    let claims =
+        if entries.is_empty() { Claims::new() } else { Box::pin(claims(reading, collections)).await? };
     let describe = |Parked { turn, id, list, at }| {
         let claim = claims.get(&id)?.iter().find(|claim| Some(&claim.list) == list.as_ref())?;
         let worker = claim.worker.clone()?;
@@ -200,22 +201,22 @@ pub(super) async fn interrupted_keys(
 /// If the settings skip dead letters, a key is blocked only until a worker notices.
 pub(super) async fn blocked_keys(
     reading: &Reading,
-    layout: &Layout,
+    collections: &Collections,
     settings: Option<Settings>,
 ) -> Result<Vec<BlockedKey>, Error> {
     let blocks = settings.is_some_and(|settings| settings.keys == Some(OnDeadLetter::Block));
     if !blocks {
         return Ok(Vec::new());
     }
-    let Some(queues) = layout.queues() else { return Ok(Vec::new()) };
+    let Some(queues) = collections.queues() else { return Ok(Vec::new()) };
     let entries = reading.page(&queues.blocked, Page::by_name(BLOCKED_KEYS)).await?.items;
     let parked = entries.iter().filter_map(|entry| Parked::decode(entry.value()));
     Ok(parked.map(|it| BlockedKey { key: it.turn.key.to_string(), id: it.id.to_string() }).collect())
 }
 
-async fn workers(reading: &Reading, layout: &Layout) -> Result<BTreeMap<Name, Worker>, Error> {
+async fn workers(reading: &Reading, collections: &Collections) -> Result<BTreeMap<Name, Worker>, Error> {
     let mut workers = BTreeMap::new();
-    for entry in reading.all(&layout.workers).await? {
+    for entry in reading.all(&collections.workers).await? {
         let Some(session) = entry.owner().map(ToString::to_string) else { continue };
         let node = reading.process_of(&session).await?.map(|process| process.node.clone());
         let Keeping { most, items, .. } = record::Worker::decode(entry.value()).unwrap_or_default().keeping;
@@ -226,13 +227,13 @@ async fn workers(reading: &Reading, layout: &Layout) -> Result<BTreeMap<Name, Wo
     Ok(workers)
 }
 
-pub(super) async fn claims(reading: &Reading, layout: &Layout) -> Result<Claims, Error> {
-    let bundles = reading.all(&layout.claims).await?;
+pub(super) async fn claims(reading: &Reading, collections: &Collections) -> Result<Claims, Error> {
+    let bundles = reading.all(&collections.claims).await?;
     let mut claims = Claims::new();
     if bundles.is_empty() {
         return Ok(claims);
     }
-    let workers = workers(reading, layout).await?;
+    let workers = workers(reading, collections).await?;
     for entry in bundles {
         let bundle = Bundle::decode(entry.value()).unwrap_or_default();
         let worker = bundle.holder(entry.key().name()).and_then(|worker| workers.get(&worker));
@@ -256,22 +257,22 @@ pub(crate) async fn items(
     after: Option<Name>,
     limit: usize,
 ) -> Result<Paged<ItemInfo>, Error> {
-    let (_, layout) = settings::read(reading, name).await?;
+    let (_, collections) = settings::read(reading, name).await?;
     let page = Page::new(Order::Name { after: after.clone() }, limit);
-    let claims = claims(reading, &layout).await?;
+    let claims = claims(reading, &collections).await?;
     let Paged { items: entries, next } = match state {
         Some(ItemState::Claimed) => {
             let mut rest = claims.range((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
             let ids: Vec<&Name> = rest.by_ref().take(page.limit()).map(|(id, _)| id).collect();
             let next = rest.next().and(ids.last()).map(ToString::to_string);
-            Paged { items: by_id(reading, &layout, ids).await?, next }
+            Paged { items: by_id(reading, &collections, ids).await?, next }
         }
         Some(ItemState::Dead) => {
-            let letters = reading.page(&layout.dead, page).await?;
+            let letters = reading.page(&collections.dead, page).await?;
             let ids = letters.items.iter().map(|letter| letter.key().name()).collect();
-            Paged { items: by_id(reading, &layout, ids).await?, next: letters.next }
+            Paged { items: by_id(reading, &collections, ids).await?, next: letters.next }
         }
-        _ => reading.page(&layout.items, page).await?,
+        _ => reading.page(&collections.items, page).await?,
     };
     let items = entries.iter().map(|entry| item(reading, entry, &claims));
     Ok(Paged { items: items.filter(|item| state.is_none_or(|state| state == item.state)).collect(), next })
@@ -283,15 +284,15 @@ pub(crate) async fn claimed_by(
     name: &Name,
     is_meant: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<Vec<ItemInfo>, Error> {
-    let (_, layout) = settings::read(reading, name).await?;
-    let mut claims = claims(reading, &layout).await?;
+    let (_, collections) = settings::read(reading, name).await?;
+    let mut claims = claims(reading, &collections).await?;
     claims.retain(|_, claims| {
         claims.retain(|claim| {
             claim.worker.as_ref().and_then(|worker| worker.node.as_deref()).is_some_and(is_meant)
         });
         !claims.is_empty()
     });
-    let entries = by_id(reading, &layout, claims.keys().collect()).await?;
+    let entries = by_id(reading, &collections, claims.keys().collect()).await?;
     Ok(entries
         .iter()
         .map(|entry| item(reading, entry, &claims))
@@ -302,16 +303,20 @@ pub(crate) async fn claimed_by(
 /// Those of these items that are dead letters, in the same order.
 pub(super) async fn dead_items(
     reading: &Reading,
-    layout: &Layout,
+    collections: &Collections,
     ids: Vec<&Name>,
 ) -> Result<Vec<ItemInfo>, Error> {
-    let entries = by_id(reading, layout, ids).await?;
+    let entries = by_id(reading, collections, ids).await?;
     let items = entries.iter().map(|entry| item(reading, entry, &Claims::new()));
     Ok(items.filter(|item| item.state == ItemState::Dead).collect())
 }
 
-pub(super) async fn by_id(reading: &Reading, layout: &Layout, ids: Vec<&Name>) -> Result<Vec<Entry>, Error> {
-    let wanted: Vec<_> = ids.into_iter().map(|id| layout.items.key(id.clone())).collect();
+pub(super) async fn by_id(
+    reading: &Reading,
+    collections: &Collections,
+    ids: Vec<&Name>,
+) -> Result<Vec<Entry>, Error> {
+    let wanted: Vec<_> = ids.into_iter().map(|id| collections.items.key(id.clone())).collect();
     Ok(each(&wanted, |key| Box::pin(reading.one(key))).await?.into_iter().flatten().collect())
 }
 

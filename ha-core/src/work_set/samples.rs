@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::backlog::Backlog;
+use super::collections::Collections;
 use super::fields::Fields;
 use super::key_limits::KeyLimits;
 use super::key_report::{KeyWait, long_wait};
-use super::layout::Layout;
 use super::lists::{Bundle, List, tolerance_of};
 use super::record::{Condition, Letter, Record, Stage, Worker};
 use super::report::{BlockedKey, InterruptedKey, blocked_keys, by_id, interrupted_keys};
@@ -70,7 +70,7 @@ pub(crate) struct Crowd {
 /// for delayed items. Items that have waited long cause a [search for idle workers](idle). Items
 /// that wait for their keys cause about a hundred more, at most.
 pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> Result<Samples, Error> {
-    let (stored, layout) = settings::read(reading, name).await?;
+    let (stored, collections) = settings::read(reading, name).await?;
     let settings = stored.as_ref().map_or(Some(Settings::default()), |entry| Settings::decode(entry).ok());
     let mut samples = Samples { has_unreadable_settings: settings.is_none(), ..Samples::default() };
     if let Some(tolerance) = settings.and_then(|settings| settings.outage_tolerance) {
@@ -78,7 +78,7 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
         let has_rolled_back = fields.generation() < reading.shared().lineage().generation();
         samples.wait_after_rollback = (has_rolled_back && backlog.ready > 0).then_some(tolerance);
         if backlog.claimed > 0 {
-            samples.wait_for_vanished = Box::pin(wait_for_vanished(reading, &layout)).await?;
+            samples.wait_for_vanished = Box::pin(wait_for_vanished(reading, &collections)).await?;
         }
     }
     let limits = KeyLimits::in_settings(stored.as_ref());
@@ -86,30 +86,31 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
         limits.keys().filter(|key| limits.of_key(key) == 0).map(|key| key.to_string()).collect();
     let should_claim = |settings| idle::should_claim(backlog, settings, reading.began());
     if samples.wait_after_rollback.is_none() && settings.is_some_and(should_claim) {
-        samples.idle_workers = Box::pin(idle::workers(reading, &layout)).await?;
+        samples.idle_workers = Box::pin(idle::workers(reading, &collections)).await?;
     }
     if backlog.workers > 1 && !planted(Bug::FailingWorkIsWell) {
-        Box::pin(read_conditions(reading, &layout, backlog, &mut samples)).await?;
+        Box::pin(read_conditions(reading, &collections, backlog, &mut samples)).await?;
     }
     if backlog.queued + backlog.uncounted > 0 {
-        samples.interrupted_keys = interrupted_keys(reading, &layout).await?;
+        samples.interrupted_keys = interrupted_keys(reading, &collections).await?;
         if backlog.claimed > 0 && !backlog.paused {
-            samples.key_wait = Box::pin(long_wait(reading, &layout, stored.as_ref(), LONG_WAIT)).await?;
+            samples.key_wait = Box::pin(long_wait(reading, &collections, stored.as_ref(), LONG_WAIT)).await?;
         }
     }
-    samples.crowds = Box::pin(crowds(reading, &layout, backlog)).await?;
+    samples.crowds = Box::pin(crowds(reading, &collections, backlog)).await?;
     if backlog.dead > 0 {
-        samples.blocked_keys = blocked_keys(reading, &layout, settings).await?;
-        samples.dead = reading.page(&layout.dead, Page::by_name(1)).await?.items.pop().map(|letter| Sample {
-            id: letter.key().name().clone(),
-            reason: Letter::decode(letter.value()).reason.to_owned(),
-        });
+        samples.blocked_keys = blocked_keys(reading, &collections, settings).await?;
+        samples.dead =
+            reading.page(&collections.dead, Page::by_name(1)).await?.items.pop().map(|letter| Sample {
+                id: letter.key().name().clone(),
+                reason: Letter::decode(letter.value()).reason.to_owned(),
+            });
     }
     if backlog.delayed > 0 {
-        let lists = reading.page(&layout.later, Page::by_name(DELAYED)).await?.items;
+        let lists = reading.page(&collections.later, Page::by_name(DELAYED)).await?.items;
         let lists: Vec<List> = lists.iter().filter_map(|list| List::decode(list.value())).collect();
         let items =
-            by_id(reading, &layout, lists.iter().filter_map(|list| list.ids.first()).collect()).await?;
+            by_id(reading, &collections, lists.iter().filter_map(|list| list.ids.first()).collect()).await?;
         let records = items.iter().map(|item| (item.key().name(), Record::view(item)));
         let open = records.filter(|(_, record)| matches!(record.stage, Stage::Open { .. }));
         samples.delayed = open
@@ -121,11 +122,11 @@ pub(crate) async fn read(reading: &Reading, name: &Name, backlog: &Backlog) -> R
 
 async fn read_conditions(
     reading: &Reading,
-    layout: &Layout,
+    collections: &Collections,
     backlog: &Backlog,
     samples: &mut Samples,
 ) -> Result<(), Error> {
-    let workers = reading.all(&layout.workers).await?;
+    let workers = reading.all(&collections.workers).await?;
     let with = |condition| {
         workers
             .iter()
@@ -147,9 +148,12 @@ async fn read_conditions(
     Ok(())
 }
 
-async fn wait_for_vanished(reading: &Reading, layout: &Layout) -> Result<Option<(Duration, Name)>, Error> {
-    let lists = reading.all(&layout.claims).await?;
-    let workers = reading.all(&layout.workers).await?;
+async fn wait_for_vanished(
+    reading: &Reading,
+    collections: &Collections,
+) -> Result<Option<(Duration, Name)>, Error> {
+    let lists = reading.all(&collections.claims).await?;
+    let workers = reading.all(&collections.workers).await?;
     let is_there = |name: Name| workers.iter().any(|worker| *worker.key().name() == name);
     let awaited = |list: &Entry| {
         let name = list.key().name();
@@ -164,19 +168,23 @@ async fn wait_for_vanished(reading: &Reading, layout: &Layout) -> Result<Option<
 }
 
 /// Estimates the number of lists from the first ones. It reads none while the items are few.
-async fn crowds(reading: &Reading, layout: &Layout, backlog: &Backlog) -> Result<Vec<Crowd>, Error> {
+async fn crowds(
+    reading: &Reading,
+    collections: &Collections,
+    backlog: &Backlog,
+) -> Result<Vec<Crowd>, Error> {
     let Some(most) = reading.shared().capabilities().entries_advised else { return Ok(Vec::new()) };
     let Backlog { ready, delayed, uncounted, done, .. } = *backlog;
     let mut crowds = Vec::new();
     for (state, collection, items, advice) in [
         (
             "delayed",
-            &layout.later,
+            &collections.later,
             delayed + uncounted,
             "round their due times, or let the workers `keep` them",
         ),
-        ("ready", &layout.ready, ready + uncounted, "add workers, or add the items in batches"),
-        ("done", &layout.done, done, "lower the time or the count of the retention"),
+        ("ready", &collections.ready, ready + uncounted, "add workers, or add the items in batches"),
+        ("done", &collections.done, done, "lower the time or the count of the retention"),
     ] {
         if items <= most {
             continue;

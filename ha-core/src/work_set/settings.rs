@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::WorkSet;
+use super::collections::Collections;
 use super::fields::Fields;
 use super::key_limits::KeyLimits;
-use super::layout::Layout;
 use super::record::Worker;
 use crate::error::{Error, ErrorKind};
 use crate::names::Name;
@@ -77,10 +77,10 @@ pub(super) fn has_keys(settings: Option<&Entry>) -> bool {
 }
 
 /// Reads the settings of the work-set `name`, and returns them with its collections.
-pub(super) async fn read(reading: &Reading, name: &Name) -> Result<(Option<Entry>, Layout), Error> {
-    let entry = reading.one(&Layout::new(name).settings).await?;
-    let layout = Layout::of(name, has_keys(entry.as_ref()));
-    Ok((entry, layout))
+pub(super) async fn read(reading: &Reading, name: &Name) -> Result<(Option<Entry>, Collections), Error> {
+    let entry = reading.one(&Collections::new(name).settings).await?;
+    let collections = Collections::of(name, has_keys(entry.as_ref()));
+    Ok((entry, collections))
 }
 
 /// The error for an item with a key in a work-set without keys.
@@ -177,13 +177,13 @@ impl<T> WorkSet<T> {
 
     /// One attempt, from the check for items on. Items may have come during an outage.
     async fn try_enable_keys(&self, on_dead_letter: OnDeadLetter, overwrites: bool) -> Result<(), Error> {
-        if !overwrites && self.read_layout().await?.has_keys() {
+        if !overwrites && self.read_collections().await?.has_keys() {
             return Ok(());
         }
         if !self.confirm_no_plain_items().await? {
             // A process that has added items before learns of the keys when the write of its tally fails.
             let shared = self.engine.shared();
-            for tally in Reading::begin(shared).all(&self.layout().tallies).await? {
+            for tally in Reading::begin(shared).all(&self.collections().tallies).await? {
                 let txn = Txn::new().update(tally.stamp().clone(), tally.value().clone());
                 drop(Client::of(shared).commit(txn.lasting()).await?);
             }
@@ -201,8 +201,8 @@ impl<T> WorkSet<T> {
         let reading = Reading::begin(self.engine.shared());
         let name = self.engine.name();
         let mut has_items = false;
-        for layout in [false, true].map(|has_keys| Layout::of(name, has_keys)) {
-            has_items |= !reading.page(&layout.items, Page::by_name(1)).await?.items.is_empty();
+        for collections in [false, true].map(|has_keys| Collections::of(name, has_keys)) {
+            has_items |= !reading.page(&collections.items, Page::by_name(1)).await?.items.is_empty();
         }
         // The settings are read last, because another process may enable keys and add items.
         let has_keys = read(&reading, name).await?.1.has_keys();
@@ -335,7 +335,7 @@ impl<T> WorkSet<T> {
     /// # Cancel safety
     /// It only reads.
     pub async fn settings(&self) -> Result<Settings, Error> {
-        let entry = Reading::begin(self.engine.shared()).one(&self.layout().settings).await?;
+        let entry = Reading::begin(self.engine.shared()).one(&self.collections().settings).await?;
         entry.as_ref().map_or(Ok(Settings::default()), Settings::decode)
     }
 
@@ -364,7 +364,7 @@ impl<T> WorkSet<T> {
         change: &impl Fn(&mut Fields) -> Result<Txn, Error>,
     ) -> Result<(), Error> {
         let shared = self.engine.shared();
-        let key = self.layout().settings;
+        let key = self.collections().settings;
         loop {
             let entry = Reading::begin(shared).one(&key).await?;
             let mut fields = entry.as_ref().and_then(|entry| Fields::decode(entry).ok()).unwrap_or_default();
@@ -395,7 +395,7 @@ impl<T> WorkSet<T> {
     async fn refuse_earlier_releases(&self, operation: &'static str, has_keys: bool) -> Result<(), Error> {
         let reading = Reading::begin(self.engine.shared());
         let mut nodes = BTreeSet::new();
-        for entry in reading.all(&self.layout().workers).await? {
+        for entry in reading.all(&self.collections().workers).await? {
             let claims = Worker::decode(entry.value()).is_some_and(|worker| worker.claims);
             if (claims || has_keys)
                 && let Some(session) = entry.owner()

@@ -3,7 +3,7 @@
 //! Services are upgraded one by one, and the store outlives them all. So each backend keeps a dump
 //! below `tests/released/<commit>`: a namespace in use, as that release wrote it. The tests of the
 //! backend load the dump into a real file or server and call `judge`. They fail if a change of
-//! the layout loses data.
+//! the format loses data.
 //!
 //! | file | content |
 //! |---|---|

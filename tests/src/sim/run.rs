@@ -100,7 +100,7 @@ pub fn run(subject: Subject, seed: u64, settings: Settings) -> Report {
         violations.extend(oversized.map(|error| format!("{TRANSACTIONS_FIT}: a recipe {error}")));
     }
     let unmovable = server.unmovable.get().filter(|_| cluster.plan.uses_recipes);
-    violations.extend(unmovable.map(|key| format!("{ENTRIES_CAN_MOVE}: add {key} to the layout of moves")));
+    violations.extend(unmovable.map(|key| format!("{ENTRIES_CAN_MOVE}: add {key} to the rules of moves")));
     violations.extend(end_run().map(|statement| format!("{ASSERTIONS_HOLD}: {statement}")));
     let report = Report {
         seed,

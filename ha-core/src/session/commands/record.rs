@@ -132,7 +132,7 @@ pub(crate) fn collection() -> Collection {
 pub(crate) fn standing_key(kind: Kind, name: &Name) -> Key {
     let mut text = format!("{kind}:{name}");
     if text.len() > Name::MAX_BYTES {
-        // FNV-1a with 128 bits. It is part of the layout, so it must not change.
+        // FNV-1a with 128 bits. It is part of the stored format, so it must not change.
         const BASIS: u128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d;
         const PRIME: u128 = (1 << 88) + 0x13b;
         let hash = text.bytes().fold(BASIS, |hash, byte| (hash ^ u128::from(byte)).wrapping_mul(PRIME));

@@ -24,7 +24,7 @@ fn lists_are_read_as_they_were_written() {
     assert_eq!(Bundle::decode(&bundle.encode()), Some(bundle));
 }
 
-/// Scripts of stores use this layout, as `spi::Wanted` says. Another layout needs another `FORMAT`.
+/// Scripts of stores use this format, as `spi::Wanted` says. A change needs another `FORMAT`.
 #[test]
 fn lists_and_their_names_are_laid_out_as_the_contract_says() {
     let list = List { bytes: 200, ids: vec![name("a"), name("bc")] };

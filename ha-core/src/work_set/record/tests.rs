@@ -70,7 +70,7 @@ fn a_dispatcher_adds_one_number_behind_what_earlier_releases_read() {
     assert_eq!(&Worker { is_dispatcher: true, ..worker }.encode()[..], b"\x01\x01\x05\x01");
 }
 
-/// Scripts of stores use this layout, as `spi::Wanted` says. Another layout needs another `FORMAT`.
+/// Scripts of stores use this format, as `spi::Wanted` says. A change needs another `FORMAT`.
 #[test]
 fn tallies_are_laid_out_as_the_contract_says() {
     let tally = Tally { ready: -1, claimed: 1, done: 0, dead: 64 };

@@ -217,7 +217,7 @@ impl State {
         let core = Core::new(name, process, capabilities);
         let parts = Parts {
             producing: Producing::default(),
-            claiming: Claiming::new(&core.layout, capabilities),
+            claiming: Claiming::new(&core.collections, capabilities),
             finishing: Finishing::default(),
             upkeep: Upkeep::default(),
             keyed: Keyed::default(),
@@ -357,9 +357,9 @@ impl State {
         match reply {
             Reply::Committed(mut committed) => {
                 let settings = committed.reads.pop().and_then(|listing| listing.into_entries().pop());
-                if core.adopt_layout(settings.as_ref()) {
-                    core.reset(Reset::Layout, out);
-                    parts.reset(Reset::Layout, core, out);
+                if core.adopt_collections(settings.as_ref()) {
+                    core.reset(Reset::Collections, out);
+                    parts.reset(Reset::Collections, core, out);
                 }
                 core.on_joined(joining, committed, settings.as_ref());
             }

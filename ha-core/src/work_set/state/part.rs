@@ -33,7 +33,7 @@ pub(crate) trait Part {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reset {
     /// The work-set has got keys or lost them, so its items and lists are in other collections.
-    Layout,
+    Collections,
     /// The store has lost commits. Everything that was read from it may be wrong.
     Rollback,
     /// The session has ended, and with it the claims and the watches. No request is under way.

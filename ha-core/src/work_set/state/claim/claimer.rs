@@ -31,7 +31,7 @@ use crate::spi::{
 };
 use crate::time::Instant;
 use crate::view::View;
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::lists::{Bundle, Terms, has_suspects, is_prefetched, time_of, tolerance_of};
 use crate::work_set::record::Record;
 use crate::work_set::state::finish::settle::{self, Settler};
@@ -106,7 +106,7 @@ pub(crate) struct Peers<'a> {
 }
 
 impl Claimer {
-    pub(crate) fn new(layout: &Layout, capabilities: &Capabilities) -> Self {
+    pub(crate) fn new(collections: &Collections, capabilities: &Capabilities) -> Self {
         Self {
             wants: VecDeque::new(),
             store_chooses: capabilities.takes,
@@ -114,7 +114,7 @@ impl Claimer {
             store_remembers: capabilities.remembers_names,
             search: Search::default(),
             sorter: Sorter::default(),
-            throttle: Throttle::new(layout.ledger.clone()),
+            throttle: Throttle::new(collections.ledger.clone()),
             planned_with: None,
             is_retired: false,
             has_survivors: false,
@@ -147,7 +147,7 @@ impl Claimer {
         *sorter = Sorter::default();
         throttle.reset(cause, out);
         match cause {
-            Reset::Layout => {
+            Reset::Collections => {
                 search.discard();
                 self.watch_ready(false, core, out);
             }
@@ -381,8 +381,8 @@ impl Claimer {
             let (mut txn, plan) = plan(core.draft(context)?, &chosen, allowed);
             let toll = self.throttle.charge(&mut txn, plan.bundle.len(), core, context.now);
             let txn = read_items(
-                read_settings(txn, &core.layout),
-                &core.layout,
+                read_settings(txn, &core.collections),
+                &core.collections,
                 plan.bundle.items().map(|(_, id)| id),
             );
             return Some((Step::Claim { plan, chosen, toll }, txn));
@@ -438,8 +438,8 @@ impl Claimer {
             }
             (Step::Take, Reply::Committed(mut committed)) => {
                 let is_beyond_limit = self.misses_limit(&mut committed, core, out);
-                let plan = Plan { is_beyond_limit, ..take::followed_plan(&committed, &core.layout) };
-                if !take::into_plain_claim(&mut committed, &core.layout) {
+                let plan = Plan { is_beyond_limit, ..take::followed_plan(&committed, &core.collections) };
+                if !take::into_plain_claim(&mut committed, &core.collections) {
                     core.on_written(&plan.own, &committed);
                     self.on_searched(&committed, core, peers.expects_items, context, out);
                     return None;
@@ -558,7 +558,7 @@ impl Claimer {
         let mut claims = self.hold(items, &name, &list, core, now);
         let may_hand_out = !plan.is_beyond_limit && is_still_wanted(&name, core, now);
         let mut refused = claims.split_off(usable);
-        if core.layout.has_keys() || core.fitness.leaves_suspects() {
+        if core.collections.has_keys() || core.fitness.leaves_suspects() {
             let (allowed, others): (VecDeque<_>, _) =
                 claims.into_iter().partition(|new| may_start(new, core));
             claims = allowed;
@@ -589,8 +589,8 @@ impl Claimer {
         let mut claims = VecDeque::with_capacity(items.len());
         for ((entry, record), policy) in items.into_iter().zip(policies) {
             let held =
-                Held::new(entry.stamp().named_in(&core.layout.items), core.excuse(record), list, policy);
-            let new = held.for_caller(0, list, core.layout.has_keys());
+                Held::new(entry.stamp().named_in(&core.collections.items), core.excuse(record), list, policy);
+            let new = held.for_caller(0, list, core.collections.has_keys());
             let claim = core.held.add(Held { deadline: policy.deadline.map(|span| now + span), ..held }, now);
             claims.push_back(NewClaim { claim, ..new });
         }
@@ -681,7 +681,7 @@ impl Claimer {
         out.push(if is_wanted {
             Output::Watch {
                 watch_id: READY_WATCH,
-                target: WatchTarget::Collection(core.layout.ready.clone()),
+                target: WatchTarget::Collection(core.collections.ready.clone()),
             }
         } else {
             Output::Unwatch { watch_id: READY_WATCH }
@@ -805,9 +805,10 @@ impl Search {
         };
         let enough = 2 + demand.items.div_ceil(self.density).saturating_mul(factor);
         let lists = enough.min(WINDOW_ITEMS / self.density).max(2);
-        Txn::new()
-            .read_back(core.layout.ready.clone(), Page::by_name(lists + self.skipped))
-            .read_back(core.layout.later.clone(), self.window.page(None, lists.max(Wanted::LATER_LISTS), now))
+        Txn::new().read_back(core.collections.ready.clone(), Page::by_name(lists + self.skipped)).read_back(
+            core.collections.later.clone(),
+            self.window.page(None, lists.max(Wanted::LATER_LISTS), now),
+        )
     }
 
     fn on_answered(

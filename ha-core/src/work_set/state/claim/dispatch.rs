@@ -173,7 +173,7 @@ impl Dispatch {
 
     fn note_worker(&mut self, entry: &Entry, core: &Core) {
         let serves =
-            |worker: Worker| worker.is_dispatcher && worker.dispatches_keys == core.layout.has_keys();
+            |worker: Worker| worker.is_dispatcher && worker.dispatches_keys == core.collections.has_keys();
         if Worker::decode(entry.value()).is_some_and(serves) {
             self.dispatchers.insert(entry.key().name().clone());
         } else {
@@ -239,7 +239,7 @@ impl Dispatch {
         let own_demand = if may_claim { claimer.demand(core).items } else { 0 };
         let rota = self.rota(core);
         let duty = self.duty.get_or_insert_with(|| {
-            let target = WatchTarget::Collection(core.layout.idle.clone());
+            let target = WatchTarget::Collection(core.collections.idle.clone());
             out.push(Output::Watch { watch_id: IDLE_WATCH, target });
             Duty { later: Timer::Due, ..Duty::default() }
         });
@@ -365,7 +365,7 @@ impl Dispatch {
         let is_worker = if is_open { claimer.is_worker(core) } else { None };
         let claims = is_worker.unwrap_or(me.record.claims);
         let is_dispatcher = is_dispatcher && is_open && claims;
-        let dispatches_keys = is_dispatcher && core.layout.has_keys();
+        let dispatches_keys = is_dispatcher && core.collections.has_keys();
         let record = Worker {
             claims,
             is_dispatcher,
@@ -403,7 +403,7 @@ impl Dispatch {
             return None;
         }
         let session = core.session.id()?;
-        let key = core.layout.idle.key(unique_name(session, context));
+        let key = core.collections.idle.key(unique_name(session, context));
         let value = IdleWorker { wanted: claimer.demand(core).items }.encode();
         Some((Step::FallAsleep, Txn::new().create_owned(key, value, Naming::Unique)))
     }
@@ -595,7 +595,10 @@ impl Duty {
             return None;
         }
         self.later = Timer::Off;
-        Some((Step::ReadLater, Txn::new().read_back(core.layout.later.clone(), Page::by_name(LATER_LISTS))))
+        Some((
+            Step::ReadLater,
+            Txn::new().read_back(core.collections.later.clone(), Page::by_name(LATER_LISTS)),
+        ))
     }
 
     /// Has workers woken for the delayed items that are due, and sets the timer for the next one.

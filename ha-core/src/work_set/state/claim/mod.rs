@@ -28,7 +28,7 @@ use crate::engine::Context;
 use crate::session::closed;
 use crate::spi::{Capabilities, ClockReading, Txn, WatchEvent};
 use crate::time::Instant;
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::record::Condition;
 
 #[derive(Debug)]
@@ -51,8 +51,8 @@ pub(crate) enum Step {
 }
 
 impl Claiming {
-    pub(super) fn new(layout: &Layout, capabilities: &Capabilities) -> Self {
-        Self { claimer: Claimer::new(layout, capabilities), dispatch: Dispatch::default() }
+    pub(super) fn new(collections: &Collections, capabilities: &Capabilities) -> Self {
+        Self { claimer: Claimer::new(collections, capabilities), dispatch: Dispatch::default() }
     }
 
     /// Whether this process claims nothing until a dispatcher wakes it.

@@ -95,7 +95,7 @@ impl Sorter {
         backlog.rewind_if_due(millis(context.wall));
         backlog.requests = backlog.requests.saturating_add(1);
         backlog.yields = backlog.requests >= PATIENCE;
-        let later = &core.layout.later;
+        let later = &core.collections.later;
         let now = millis(context.wall);
         let txn = Txn::new().read_back(later.clone(), window.page(None, Wanted::LATER_LISTS, now));
         if lists.is_empty() {
@@ -103,7 +103,7 @@ impl Sorter {
             return Some((Step::ReadLists, txn.read_back(later.clone(), page)));
         }
         let ids = lists.iter().flat_map(|(_, list)| &list.ids).take(core.limits.items);
-        let txn = read_items(txn, &core.layout, ids);
+        let txn = read_items(txn, &core.collections, ids);
         Some((Step::ReadItems(lists), txn))
     }
 

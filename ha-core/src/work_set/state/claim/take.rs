@@ -19,7 +19,7 @@ use super::candidate::{Candidate, Demand, Plan, admits, choose, plan};
 use crate::engine::Context;
 use crate::names::{Collection, Key};
 use crate::spi::{Choice, Committed, Operation, Order, Page, Reads, Take, Txn, Wanted};
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::lists::{Bundle, claims_name};
 use crate::work_set::record::{Tally, Worker};
 use crate::work_set::state::Core;
@@ -46,11 +46,11 @@ pub(crate) fn request(
     settling: Settling,
     context: &Context<'_>,
 ) -> Option<Txn> {
-    let layout = &core.layout;
+    let collections = &core.collections;
     let me = core.workers.me()?;
     let number = context.numbers.fetch_add(1, Ordering::Relaxed);
     let choice = StoreChoice {
-        layout: layout.clone(),
+        collections: collections.clone(),
         me: me.clone(),
         limits: core.limits,
         now: millis(context.wall),
@@ -58,18 +58,19 @@ pub(crate) fn request(
         is_sorted,
         change: settling.change,
         number,
-        claim_list: layout.claims.key(claims_name(&me.name, number, demand.terms)),
-        reads_from: [&layout.ready, &layout.later, &layout.items].map(Clone::clone),
+        claim_list: collections.claims.key(claims_name(&me.name, number, demand.terms)),
+        reads_from: [&collections.ready, &collections.later, &collections.items].map(Clone::clone),
     };
     let txn = settling.txn.held(me.stamp.clone()).take(Take::new(choice));
-    let txn = read_settings(txn, layout).read_back(layout.ready.clone(), Page::by_name(1));
-    Some(txn.read_back(layout.later.clone(), Page::by_name(1)))
+    let txn = read_settings(txn, collections).read_back(collections.ready.clone(), Page::by_name(1));
+    Some(txn.read_back(collections.later.clone(), Page::by_name(1)))
 }
 
 /// Turns the answer to [`request`], without the settings, into that of a plain claim. Returns
 /// false, and leaves it as that of a search, if the store has changed no list.
-pub(crate) fn into_plain_claim(committed: &mut Committed, layout: &Layout) -> bool {
-    let has_taken = committed.taken.iter().any(|operation| *operation.key().collection() != layout.tallies);
+pub(crate) fn into_plain_claim(committed: &mut Committed, collections: &Collections) -> bool {
+    let has_taken =
+        committed.taken.iter().any(|operation| *operation.key().collection() != collections.tallies);
     if has_taken {
         // The reads of the items follow the two reads of lists.
         committed.reads.drain(..committed.reads.len().min(2));
@@ -78,7 +79,7 @@ pub(crate) fn into_plain_claim(committed: &mut Committed, layout: &Layout) -> bo
 }
 
 /// The plan that the store has followed.
-pub(crate) fn followed_plan(committed: &Committed, layout: &Layout) -> Plan {
+pub(crate) fn followed_plan(committed: &Committed, collections: &Collections) -> Plan {
     let mut plan = Plan::default();
     for (at, operation) in committed.taken.iter().enumerate() {
         let (Operation::Create { value, .. } | Operation::Update { value, .. }) = operation else {
@@ -86,12 +87,12 @@ pub(crate) fn followed_plan(committed: &Committed, layout: &Layout) -> Plan {
         };
         let collection = operation.key().collection();
         let name = operation.key().name();
-        if *collection == layout.claims {
+        if *collection == collections.claims {
             plan.bundle = Bundle::decode(value).unwrap_or_default();
             plan.list = Some((name.clone(), at));
-        } else if *collection == layout.tallies {
+        } else if *collection == collections.tallies {
             plan.own.tally = Tally::decode(value).map(|tally| (at, tally));
-        } else if *collection == layout.workers {
+        } else if *collection == collections.workers {
             plan.own.worker = Worker::decode(value).map(|worker| (at, worker));
         }
     }
@@ -101,7 +102,7 @@ pub(crate) fn followed_plan(committed: &Committed, layout: &Layout) -> Plan {
 /// Everything that the store needs to choose on behalf of this worker.
 #[derive(Debug)]
 struct StoreChoice {
-    layout: Layout,
+    collections: Collections,
     me: Me,
     limits: Limits,
     now: u64,
@@ -126,7 +127,7 @@ impl StoreChoice {
         let mut after = None;
         let mut takes_suspect = self.demand.takes_suspect;
         loop {
-            let page = reads.page(&self.layout.ready, &Page::new(Order::Name { after }, PAGE));
+            let page = reads.page(&self.collections.ready, &Page::new(Order::Name { after }, PAGE));
             let found = page.entries().iter().map(Candidate::ready);
             for list in found.filter(|list| admits(list, &mut takes_suspect)) {
                 items += list.offers();
@@ -146,7 +147,7 @@ impl StoreChoice {
     fn due(&self, reads: &dyn Reads) -> Option<Vec<Candidate>> {
         let most = self.demand.items.max(Wanted::LATER_LISTS);
         let due_among = |limit| {
-            let page = reads.page(&self.layout.later, &Page::by_name(limit));
+            let page = reads.page(&self.collections.later, &Page::by_name(limit));
             let lists = page.entries().iter().map(Candidate::later);
             lists.take_while(|list| list.is_due(self.now)).collect::<Vec<_>>()
         };
@@ -175,21 +176,21 @@ impl Choice for StoreChoice {
         let chosen = choose(&mut candidates.into(), self.demand.items, self.limits);
         let numbers = AtomicU64::new(self.number);
         let moment = Moment { now: self.now, numbers: &numbers };
-        let mut draft = Draft::new(&self.layout, &self.me, self.limits, moment);
+        let mut draft = Draft::new(&self.collections, &self.me, self.limits, moment);
         draft.inherit(self.change);
         let (txn, _) = plan(draft, &chosen, self.demand);
         txn.into_operations()
     }
 
     fn wanted(&self) -> Wanted {
-        let Self { layout, me, limits, .. } = self;
+        let Self { collections, me, limits, .. } = self;
         let record = Worker { claims: true, ..me.record };
         let mut tally = me.tally;
         tally.add(self.change);
         Wanted {
-            ready: layout.ready.clone(),
-            later: layout.later.clone(),
-            items: layout.items.clone(),
+            ready: collections.ready.clone(),
+            later: collections.later.clone(),
+            items: collections.items.clone(),
             items_max: self.demand.items,
             takes_suspect: self.demand.takes_suspect,
             is_sorted: self.is_sorted,
@@ -198,7 +199,7 @@ impl Choice for StoreChoice {
             now: self.now,
             entry: me.stamp.clone(),
             announcement: (record != me.record).then(|| record.encode()),
-            tally: layout.tallies.key(me.name.clone()),
+            tally: collections.tallies.key(me.name.clone()),
             tally_stamp: me.tally_stamp.clone(),
             counts: [tally.ready, tally.claimed, tally.done, tally.dead],
             is_tally_changed: self.change != Tally::default(),
@@ -207,6 +208,6 @@ impl Choice for StoreChoice {
 
     fn named(&self, record: &[u8]) -> Vec<Key> {
         let bundle = Bundle::decode(record).unwrap_or_default();
-        bundle.items().map(|(_, id)| self.layout.items.key(id.clone())).collect()
+        bundle.items().map(|(_, id)| self.collections.items.key(id.clone())).collect()
     }
 }

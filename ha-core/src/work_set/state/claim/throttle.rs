@@ -97,8 +97,8 @@ impl Throttle {
         // `restart` resets three of the others, and each search resets `has_news`.
         let Self { ledger, tallies, counts_lists, claimed: _, wait: _, must_save: _, has_news: _ } = self;
         match cause {
-            // Both layouts share the ledger and the tallies.
-            Reset::Layout => return,
+            // Both sets of collections share the ledger and the tallies.
+            Reset::Collections => return,
             Reset::Rollback => {
                 ledger.forget();
                 self.unwatch(out);
@@ -128,7 +128,7 @@ impl Throttle {
     pub(crate) fn read(&mut self, txn: Txn, core: &Core) -> Txn {
         let ledger = self.ledger.key();
         self.has_news = false;
-        let counted = if self.counts_lists { &core.layout.claims } else { &core.layout.tallies };
+        let counted = if self.counts_lists { &core.collections.claims } else { &core.collections.tallies };
         txn.read_back(ledger.collection().clone(), Ledger::page())
             .read_back(counted.clone(), Page::by_name(Page::MAX_LIMIT))
     }
@@ -178,7 +178,7 @@ impl Throttle {
             None => {
                 self.wait = Wait::ForRoom { search_at: None };
                 self.tallies = Some(View::default());
-                let target = WatchTarget::Collection(core.layout.tallies.clone());
+                let target = WatchTarget::Collection(core.collections.tallies.clone());
                 out.push(Output::Watch { watch_id: TALLY_WATCH, target });
             }
         }

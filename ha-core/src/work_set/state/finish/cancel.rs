@@ -43,7 +43,7 @@ impl Canceller {
         if planted(Bug::CancellationUntold) {
             return;
         }
-        if let Some(entry) = core.control.get(&core.layout.cancellations) {
+        if let Some(entry) = core.control.get(&core.collections.cancellations) {
             self.on_entry(entry);
         }
     }
@@ -89,7 +89,7 @@ impl Canceller {
             return None;
         }
         let ids = claims.iter().filter_map(|claim| core.held.get(*claim)).map(|held| &held.id);
-        let txn = read_items(Txn::new(), &core.layout, ids);
+        let txn = read_items(Txn::new(), &core.collections, ids);
         Some((Step(claims), txn))
     }
 

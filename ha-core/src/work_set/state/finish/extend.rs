@@ -128,7 +128,7 @@ impl Call {
 
     /// Ends the claims whose item or list `conflict` names. The next request checks the others.
     fn lose_changed(&self, conflict: &Conflict, core: &mut Core, out: &mut Outputs) {
-        core.held.on_lists_conflict(conflict, &core.layout.claims, out);
+        core.held.on_lists_conflict(conflict, &core.collections.claims, out);
         for (claim, id) in &self.claims {
             if conflict.keys.iter().any(|key| key.name() == id) && core.held.contains(*claim) {
                 core.held.lose(*claim, LossReason::Removed, out);

@@ -31,8 +31,8 @@ use crate::names::{Key, Name};
 use crate::session::LossReason;
 use crate::spi::{Committed, Entry, Listing, Page, Stamp, Txn};
 use crate::time::Instant;
+use crate::work_set::collections::Collections;
 use crate::work_set::history::{AttemptEnd, Occasion};
-use crate::work_set::layout::Layout;
 use crate::work_set::lists::{List, is_prefetched};
 use crate::work_set::queues::InQueue;
 use crate::work_set::record::{Counted, Record, Stage};
@@ -190,8 +190,8 @@ impl FormerClaims {
         }
         let batch = self.next_batch(core);
         let held = || batch.iter().map(|claim| &self.claims[claim].held);
-        let lists = BTreeSet::from_iter(held().map(|held| core.layout.claims.key(held.list.clone())));
-        let items = held().map(|held| core.layout.items.key(held.id.clone()));
+        let lists = BTreeSet::from_iter(held().map(|held| core.collections.claims.key(held.list.clone())));
+        let items = held().map(|held| core.collections.items.key(held.id.clone()));
         let txn = read(Txn::new(), lists.into_iter().chain(items));
         Some((Step::ReadItems(batch), txn))
     }
@@ -256,13 +256,13 @@ impl FormerClaims {
         let mut found = Vec::new();
         for claim in batch {
             let Some(former) = self.claims.get(&claim) else { continue };
-            let item = entries.get(&core.layout.items.key(former.held.id.clone()));
+            let item = entries.get(&core.collections.items.key(former.held.id.clone()));
             match item.map(|entry| (entry.stamp().clone(), Record::read(entry))) {
                 None | Some((_, Record { stage: Stage::Done { .. }, .. })) => {
                     drop(self.claims.remove(&claim))
                 }
                 Some((stamp, record)) if stamp == former.held.stamp => {
-                    let list = entries.get(&core.layout.claims.key(former.held.list.clone()));
+                    let list = entries.get(&core.collections.claims.key(former.held.list.clone()));
                     found.push(Found { claim, stamp, record, claim_list: list.map(|it| it.stamp().clone()) });
                 }
                 Some((stamp, record)) if former.is_only_rescued(&stamp, &record) => {
@@ -272,7 +272,7 @@ impl FormerClaims {
             }
         }
         let successors = self.claims.get(&found.first()?.claim)?.successors();
-        let places = BTreeSet::from_iter(found.iter().flat_map(|it| it.places(&core.layout)));
+        let places = BTreeSet::from_iter(found.iter().flat_map(|it| it.places(&core.collections)));
         if places.is_empty() && successors.is_none() {
             return self.write(found, &Entries::new(), Tails::default(), core, context);
         }
@@ -284,7 +284,7 @@ impl FormerClaims {
         if let Some(successors) = successors {
             txn = Known::read(txn, successors.ids(), core, context);
         }
-        let txn = Tails::read(txn, &core.layout, &keys);
+        let txn = Tails::read(txn, &core.collections, &keys);
         Some((Step::ReadPlaces { found, places: places.len(), keys }, txn))
     }
 
@@ -317,7 +317,7 @@ impl FormerClaims {
         context: &Context<'_>,
     ) -> Option<(Step, Txn)> {
         let draft = core.draft(context)?.knowing(tails);
-        let mut batch = Batch { draft, layout: &core.layout, places, lists: BTreeMap::new() };
+        let mut batch = Batch { draft, collections: &core.collections, places, lists: BTreeMap::new() };
         let mut stored = Vec::new();
         let mut taken = Vec::new();
         for found in found {
@@ -377,16 +377,16 @@ impl Former {
 
 impl Found {
     /// The entries that show whether the item is free, unless its claim list does.
-    fn places(&self, layout: &Layout) -> Vec<Key> {
+    fn places(&self, collections: &Collections) -> Vec<Key> {
         let id = self.stamp.key().name();
         match self.record.stage {
             _ if self.claim_list.is_some() => Vec::new(),
             Stage::Open { due } => {
-                self.record.list.iter().map(|it| layout.lists(due).key(it.clone())).collect()
+                self.record.list.iter().map(|it| collections.lists(due).key(it.clone())).collect()
             }
             _ => {
-                let blocked = layout.queues().map(|queues| queues.blocked.key(id.clone()));
-                [layout.dead.key(id.clone())].into_iter().chain(blocked).collect()
+                let blocked = collections.queues().map(|queues| queues.blocked.key(id.clone()));
+                [collections.dead.key(id.clone())].into_iter().chain(blocked).collect()
             }
         }
     }
@@ -395,7 +395,7 @@ impl Found {
 /// The write of some items, and of the entries that name them.
 struct Batch<'a> {
     draft: Draft<'a>,
-    layout: &'a Layout,
+    collections: &'a Collections,
     places: &'a Entries,
     /// The lists that have named the items. A claim list stays as it is, so it has no rest.
     lists: BTreeMap<Key, (Stamp, Option<List>)>,
@@ -413,7 +413,7 @@ impl Batch<'_> {
             self.lists.insert(list.key().clone(), (list.clone(), None));
             return Some((Counted::Claimed, record));
         }
-        let places = found.places(self.layout);
+        let places = found.places(self.collections);
         let place = places.first().and_then(|key| self.places.get(key));
         if matches!(found.record.stage, Stage::Open { .. }) {
             let is_free = place.is_some_and(|list| self.shorten(list, found.stamp.key().name()));

@@ -166,7 +166,7 @@ impl Keeper {
             && let Some(want) = self.wants.pop_front()
         {
             let due = Vec::from_iter(core.held.due_by(now).take(want.limit));
-            let has_keys = core.layout.has_keys();
+            let has_keys = core.collections.has_keys();
             let claims =
                 due.into_iter().filter_map(|claim| core.held.begin_poll(claim, want.policy, has_keys));
             out.push(Output::Deliver(Delivery::Due { want, claims: claims.collect() }));

@@ -212,8 +212,8 @@ impl Part for Finishing {
         // The keeper holds no entry of the store. The kept items are among the claims of the core.
         let Self { settler, extender, canceller, keeper: _ } = self;
         match cause {
-            // Both layouts share the entry of the cancellations.
-            Reset::Layout => {}
+            // Both sets of collections share the entry of the cancellations.
+            Reset::Collections => {}
             // That entry may be back at an earlier count.
             Reset::Rollback => *canceller = Canceller::default(),
             Reset::SessionDown => {

@@ -231,7 +231,7 @@ fn read<'a>(lists: impl Iterator<Item = &'a Name>, is_leaving: bool, core: &Core
     let lists = Vec::from_iter(lists.take(LISTS.min(core.limits.items)).cloned());
     let mut txn = Txn::new();
     for list in &lists {
-        txn = txn.read_back(core.layout.claims.clone(), Page::only(list.clone()));
+        txn = txn.read_back(core.collections.claims.clone(), Page::only(list.clone()));
     }
     (!lists.is_empty()).then_some((Step::Read { lists, is_leaving }, txn))
 }

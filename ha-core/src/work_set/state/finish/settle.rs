@@ -565,7 +565,7 @@ impl Settler {
             return None;
         }
         let txn = Known::read(Txn::new(), &ids, core, context);
-        let txn = Tails::read(txn, &core.layout, &keys);
+        let txn = Tails::read(txn, &core.collections, &keys);
         Some((Step::ReadSuccessors(settlements, keys.into_iter().collect()), txn))
     }
 
@@ -575,7 +575,7 @@ impl Settler {
             return None;
         }
         let ended: Vec<_> = self.ended.drain(..self.ended.len().min(core.limits.items)).collect();
-        let txn = read_items(Txn::new(), &core.layout, ended.iter().map(|settlement| &settlement.id));
+        let txn = read_items(Txn::new(), &core.collections, ended.iter().map(|settlement| &settlement.id));
         Some((Step::Read(ended), txn))
     }
 
@@ -647,8 +647,8 @@ impl Settler {
         core: &mut Core,
         out: &mut Outputs,
     ) {
-        core.held.on_lists_conflict(conflict, &core.layout.claims, out);
-        for key in conflict.keys.iter().filter(|key| *key.collection() == core.layout.items) {
+        core.held.on_lists_conflict(conflict, &core.collections.claims, out);
+        for key in conflict.keys.iter().filter(|key| *key.collection() == core.collections.items) {
             if let Some(settlement) = settlements.iter().find(|settlement| settlement.id == *key.name()) {
                 core.held.on_item_changed(settlement.claim);
             } else {
@@ -661,7 +661,8 @@ impl Settler {
         }
         // A busy key can defeat a completion many times, which must not hold up the others.
         let is_hindered = |it: &Settlement| {
-            it.successors().is_some_and(|next| next.keys().any(|key| core.layout.is_tail_in(conflict, key)))
+            it.successors()
+                .is_some_and(|next| next.keys().any(|key| core.collections.is_tail_in(conflict, key)))
         };
         let (hindered, others): (Vec<_>, _) = settlements.into_iter().partition(is_hindered);
         self.requeue(others);

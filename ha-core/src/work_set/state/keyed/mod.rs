@@ -164,7 +164,7 @@ impl Keyed {
 
     /// A worker of a work-set with keys watches for strays. Call it only while there is a session.
     pub(super) fn tick(&mut self, core: &Core, out: &mut Outputs) {
-        self.adopter.watch(core.layout.has_keys() && core.control.is_known(), core, out);
+        self.adopter.watch(core.collections.has_keys() && core.control.is_known(), core, out);
     }
 
     pub(super) fn next_request(
@@ -177,10 +177,11 @@ impl Keyed {
         match task {
             Task::Adopt if load.is_asleep => None,
             Task::Adopt => wrap(self.adopter.next_request(core), Step::Adopt),
-            _ if !core.layout.has_keys() => None,
-            Task::Reserve => {
-                wrap(core.reserver.next_request(&core.layout, load.has_calls, context.now), Step::Reserve)
-            }
+            _ if !core.collections.has_keys() => None,
+            Task::Reserve => wrap(
+                core.reserver.next_request(&core.collections, load.has_calls, context.now),
+                Step::Reserve,
+            ),
             Task::Sweep => wrap(self.sweeper.next_request(core, load.is_asleep, context), Step::Sweep),
             Task::Sequence => wrap(self.sequencer.next_request(core, context), Step::Sequence),
         }

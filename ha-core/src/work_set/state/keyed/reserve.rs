@@ -12,7 +12,7 @@ use std::time::Duration;
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Entry, Naming, Stamp, Txn};
 use crate::time::Instant;
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::state::Reply;
 
 /// A key is reserved after this many conflicts in a row.
@@ -45,21 +45,21 @@ pub(crate) enum Step {
 }
 
 impl Reserver {
-    pub(crate) fn on_conflict(&mut self, conflict: &Conflict, layout: &Layout) {
+    pub(crate) fn on_conflict(&mut self, conflict: &Conflict, collections: &Collections) {
         if self.defeats.len() > KEYS_MAX {
             self.defeats.clear();
         }
-        for tail in conflict.keys.iter().filter(|key| layout.is_tail(key)) {
+        for tail in conflict.keys.iter().filter(|key| collections.is_tail(key)) {
             *self.defeats.entry(tail.name().clone()).or_default() += 1;
         }
     }
 
-    pub(crate) fn on_written(&mut self, committed: &Committed, layout: &Layout) {
-        if !layout.has_keys() {
+    pub(crate) fn on_written(&mut self, committed: &Committed, collections: &Collections) {
+        if !collections.has_keys() {
             return;
         }
         let written = committed.stamps.iter().flatten().map(Stamp::key);
-        for tail in written.filter(|key| layout.is_tail(key)) {
+        for tail in written.filter(|key| collections.is_tail(key)) {
             self.defeats.remove(tail.name());
             if self.own_key() == Some(tail.name()) {
                 self.end();
@@ -101,11 +101,11 @@ impl Reserver {
     /// `has_calls` says whether this process may still want to add to a key.
     pub(crate) fn next_request(
         &mut self,
-        layout: &Layout,
+        collections: &Collections,
         has_calls: bool,
         now: Instant,
     ) -> Option<(Step, Txn)> {
-        let reservation = &layout.queues()?.reservation;
+        let reservation = &collections.queues()?.reservation;
         let has_expired = self.known.as_ref().is_some_and(|known| known.until <= now);
         let is_unused = self.own_key().is_some() && !has_calls;
         if has_expired || is_unused {

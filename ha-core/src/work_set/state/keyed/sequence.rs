@@ -8,8 +8,8 @@ use super::writes::Tails;
 use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Entry, Listing, Page, Stamp, Txn};
+use crate::work_set::collections::Collections;
 use crate::work_set::key_limits::KeyLimits;
-use crate::work_set::layout::Layout;
 use crate::work_set::queues::{Notice, Queues};
 use crate::work_set::state::shared::txn::{Draft, Items, found_items, millis, read_items, read_settings};
 use crate::work_set::state::shared::workers::OwnWrites;
@@ -73,23 +73,23 @@ impl Sequencer {
             return None;
         }
         let Some(Settings { stamp, limits }) = &self.settings else {
-            return Some((Step::ReadSettings, read_settings(Txn::new(), &core.layout)));
+            return Some((Step::ReadSettings, read_settings(Txn::new(), &core.collections)));
         };
         let batch = self.batch.get_or_insert_with(|| {
             // With limits, each key takes up to three reads.
             let width = (core.limits.items >> self.conflicts) / if limits.are_used() { 3 } else { 1 };
             Batch::take(&mut core.turns, limits, width.max(1), core.limits.batch)
         });
-        if let Some(read) = batch.next_read(&core.layout, limits) {
+        if let Some(read) = batch.next_read(&core.collections, limits) {
             return Some(read);
         }
         let mut draft = core.draft(context)?;
-        let (left, has_skipped) = batch.write(&mut draft, core.layout.queues()?, millis(context.wall));
+        let (left, has_skipped) = batch.write(&mut draft, core.collections.queues()?, millis(context.wall));
         self.has_skipped = has_skipped;
         let (txn, own) = draft.finish();
         let txn = match stamp {
             Some(stamp) => txn.unchanged(stamp.clone()),
-            None => txn.absent(core.layout.settings.clone()),
+            None => txn.absent(core.collections.settings.clone()),
         };
         Some((Step::Write { own, left }, txn))
     }
@@ -99,7 +99,7 @@ impl Sequencer {
             return self.on_settings_read(reply, &mut core.turns);
         }
         let Some(mut batch) = self.batch.take() else { return };
-        let Some(queues) = core.layout.queues() else { return };
+        let Some(queues) = core.collections.queues() else { return };
         let depth = Depth {
             most: (core.limits.items / batch.jobs.len().max(1)).max(1),
             is_skipping: self.has_skipped,
@@ -137,7 +137,7 @@ impl Sequencer {
     /// A producer, an edit or a change of the settings was faster, or another worker has taken a list over.
     fn on_conflict(&mut self, batch: Batch, conflict: &Conflict, core: &mut Core) {
         let is_gone = |list: &TurnList| conflict.keys.contains(list.stamp.key());
-        if conflict.keys.contains(&core.layout.settings) {
+        if conflict.keys.contains(&core.collections.settings) {
             self.settings = None;
         } else if !batch.lists.iter().any(is_gone) {
             self.conflicts = (self.conflicts + 1).min(8);
@@ -207,17 +207,17 @@ impl Batch {
         self.lists.iter().any(|own| own.stamp.key() == list.stamp.key())
     }
 
-    fn next_read(&self, layout: &Layout, limits: &KeyLimits) -> Option<(Step, Txn)> {
-        let queues = layout.queues()?;
+    fn next_read(&self, collections: &Collections, limits: &KeyLimits) -> Option<(Step, Txn)> {
+        let queues = collections.queues()?;
         if !self.has_read_tails {
             let keys = || self.jobs.iter().map(|job| &job.key);
-            let mut txn = Tails::read(Txn::new(), layout, keys());
+            let mut txn = Tails::read(Txn::new(), collections, keys());
             if limits.are_used() {
                 txn = keys()
                     .fold(txn, |txn, key| txn.read_back(queues.windows.clone(), Page::only(key.clone())));
             }
             let started = self.jobs.iter().filter_map(|job| job.start.as_ref()).map(|start| &start.id);
-            return Some((Step::ReadTails, read_items(txn, layout, started)));
+            return Some((Step::ReadTails, read_items(txn, collections, started)));
         }
         let mut txn = Txn::new();
         for page in self.jobs.iter().filter_map(Job::unread_page) {
@@ -229,7 +229,7 @@ impl Batch {
         if self.items.is_some() {
             return None;
         }
-        let txn = read_items(txn, layout, self.jobs.iter().flat_map(Job::next_ids));
+        let txn = read_items(txn, collections, self.jobs.iter().flat_map(Job::next_ids));
         (!txn.reads().is_empty()).then_some((Step::ReadItems, txn))
     }
 

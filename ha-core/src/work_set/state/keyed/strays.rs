@@ -11,7 +11,7 @@
 use crate::engine::{Context, Output};
 use crate::names::Name;
 use crate::spi::{Change, Committed, Entry, Listing, Page, Stamp, Txn, WatchEvent, WatchTarget};
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::lists::{Bundle, List, Part, worker_of};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Counted, Record, Stage};
@@ -59,7 +59,7 @@ impl Adopter {
         }
         *self = Self { is_watching: is_wanted, ..Self::default() };
         out.push(if is_wanted {
-            let target = WatchTarget::Collection(Layout::new(&core.name).items);
+            let target = WatchTarget::Collection(Collections::new(&core.name).items);
             Output::Watch { watch_id: STRAY_WATCH, target }
         } else {
             Output::Unwatch { watch_id: STRAY_WATCH }
@@ -84,7 +84,7 @@ impl Adopter {
         if !core.workers.has_joined() || !core.workers.is_known() || !std::mem::take(&mut self.is_due) {
             return None;
         }
-        let plain = Layout::new(&core.name);
+        let plain = Collections::new(&core.name);
         let txn = Txn::new()
             .read_back(plain.ready, Page::by_name(1))
             .read_back(plain.later, Page::by_name(1))
@@ -102,8 +102,8 @@ impl Adopter {
         let next = match (step, reply) {
             (Step::ReadLists, Reply::Committed(committed)) => {
                 let source = Source::first(&committed, core)?;
-                let txn = read_items(Txn::new(), &Layout::new(&core.name), source.next_ids(core));
-                let txn = read_items(txn, &core.layout, source.next_ids(core));
+                let txn = read_items(Txn::new(), &Collections::new(&core.name), source.next_ids(core));
+                let txn = read_items(txn, &core.collections, source.next_ids(core));
                 Some((Step::ReadItems(source), txn))
             }
             (Step::ReadItems(source), Reply::Committed(committed)) => source.write(committed, core, context),
@@ -152,7 +152,7 @@ impl Source {
         let strays = found_items(committed.clone());
         committed.reads = known;
         let known = found_items(committed);
-        let plain = Layout::new(&core.name);
+        let plain = Collections::new(&core.name);
         let mut rest = Bundle::default();
         let from = if self.worker.is_some() { Counted::Claimed } else { Counted::Ready };
         for (at, (list, id)) in self.bundle.items().enumerate() {
@@ -174,7 +174,7 @@ impl Source {
         };
         draft.shorten(&self.stamp, rest);
         if let Some(worker) = self.worker.as_ref().filter(|worker| !core.is_own_name(worker)) {
-            draft.require_absent(core.layout.workers.key(worker.clone()));
+            draft.require_absent(core.collections.workers.key(worker.clone()));
         }
         let (txn, own) = draft.finish();
         Some((Step::Move(own), txn))

@@ -61,7 +61,7 @@ impl Sweeper {
     /// Whether a sweep may still find turns. An idle worker does not count departures.
     pub(crate) fn has_work(&self, core: &Core, is_asleep: bool) -> bool {
         let is_due = core.turns.is_sweep_due() || (self.has_departure && !is_asleep);
-        core.layout.has_keys() && (is_due || self.sweep.is_some())
+        core.collections.has_keys() && (is_due || self.sweep.is_some())
     }
 
     pub(crate) fn next_request(
@@ -105,14 +105,14 @@ impl Sweep {
     fn next_request(&mut self, core: &Core, context: &Context<'_>) -> Option<(Step, Txn)> {
         let page = |after: &Option<Name>, limit| Page::new(Order::Name { after: after.clone() }, limit);
         if !self.unchecked.is_empty() {
-            let txn = Txn::new().read_back(core.layout.claims.clone(), page(&self.last_claim, LISTS));
+            let txn = Txn::new().read_back(core.collections.claims.clone(), page(&self.last_claim, LISTS));
             return Some((Step::ReadClaims, txn));
         }
         self.free.retain(|(_, parked)| parked.list.is_some() || skips_dead_letters(core));
         if !self.free.is_empty() {
             return self.write(core, context);
         }
-        let Queues { turns, interrupted, blocked, .. } = core.layout.queues()?;
+        let Queues { turns, interrupted, blocked, .. } = core.collections.queues()?;
         let parked = core.limits.items / 2;
         let mut txn = Txn::new()
             .read_back(turns.clone(), page(&self.last_list, LISTS))

@@ -90,7 +90,7 @@ impl Turns {
         lists.clear();
         starts.clear();
         match cause {
-            Reset::Layout => {}
+            Reset::Collections => {}
             // The rollback may have restored turns that were used.
             Reset::Rollback => *is_sweep_due = true,
             // The lists are those of a dead worker now, whose departure begins a sweep.

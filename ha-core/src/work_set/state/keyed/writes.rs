@@ -7,7 +7,7 @@ use bytes::Bytes;
 use crate::defects::{Bug, planted};
 use crate::names::Name;
 use crate::spi::{Entry, Listing, Naming, Operation, Page, Stamp, Txn};
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::queues::{InQueue, Notice, PAGE, Parked, Place, Queues, Tail, Turn};
 
 /// The tails that a part has read before it adds items, by key. A key without a queue has `None`.
@@ -19,8 +19,12 @@ pub(crate) struct Tails(BTreeMap<Name, Option<Entry>>);
 
 impl Tails {
     /// Adds a read of the tail of each of `keys` to `txn`.
-    pub(crate) fn read<'a>(txn: Txn, layout: &Layout, keys: impl IntoIterator<Item = &'a Name>) -> Txn {
-        let Some(queues) = layout.queues() else { return txn };
+    pub(crate) fn read<'a>(
+        txn: Txn,
+        collections: &Collections,
+        keys: impl IntoIterator<Item = &'a Name>,
+    ) -> Txn {
+        let Some(queues) = collections.queues() else { return txn };
         keys.into_iter().fold(txn, |txn, key| txn.read_back(queues.tails.clone(), Page::only(key.clone())))
     }
 

@@ -102,9 +102,12 @@ impl Adder {
             return None;
         }
         let first = self.calls.front()?;
-        if first.has_keys && !core.layout.has_keys() {
+        if first.has_keys && !core.collections.has_keys() {
             let callers = self.calls.iter().filter(|call| call.has_keys).map(|call| call.caller);
-            return Some((Step::ReadSettings(callers.collect()), read_settings(Txn::new(), &core.layout)));
+            return Some((
+                Step::ReadSettings(callers.collect()),
+                read_settings(Txn::new(), &core.collections),
+            ));
         }
         if first.mode == Mode::Read {
             let count = first.open.len().min(core.limits.items);
@@ -117,20 +120,20 @@ impl Adder {
 
     /// Builds the read that comes before a write of items with keys.
     fn read_tails(&self, core: &Core) -> Option<(Step, Txn)> {
-        let reservation = &core.layout.queues()?.reservation;
+        let reservation = &core.collections.queues()?.reservation;
         let keys = self.next_keys(core);
         if keys.is_empty() {
             return None;
         }
         let page = Page::only(reservation.name().clone());
         let txn = Txn::new().read_back(reservation.collection().clone(), page);
-        let txn = Tails::read(txn, &core.layout, &keys);
+        let txn = Tails::read(txn, &core.collections, &keys);
         Some((Step::ReadTails(keys), txn))
     }
 
     /// The items that the next write may take, in their order.
     fn next_items(&self, core: &Core) -> impl Iterator<Item = (&Call, usize)> {
-        let has_keys = core.layout.has_keys();
+        let has_keys = core.collections.has_keys();
         let calls = self.calls.iter().take(self.calls_together());
         // A call with keys waits until the work-set has keys, and so do the calls behind it.
         let calls = calls.take_while(move |call| has_keys || !call.has_keys);
@@ -276,7 +279,7 @@ impl Adder {
     fn on_written(&mut self, write: &Write, core: &Core, out: &mut Outputs) {
         for &(caller, at) in &write.items {
             if let Some(call) = self.calls.iter_mut().find(|call| call.caller == caller) {
-                call.on_added(at, core.layout.has_keys());
+                call.on_added(at, core.collections.has_keys());
             }
         }
         self.answer_finished(out);
@@ -284,10 +287,10 @@ impl Adder {
 
     /// Unless only a queue has changed, some id exists or an expired item has changed.
     fn on_conflict(&mut self, conflict: &Conflict, core: &Core) {
-        let queues = core.layout.queues();
+        let queues = core.collections.queues();
         let is_queue = |key: &Key| queues.is_some_and(|queues| queues.all().contains(&key.collection()));
         if conflict.keys.iter().all(is_queue) {
-            return self.put_last(|key| core.layout.is_tail_in(conflict, key), core);
+            return self.put_last(|key| core.collections.is_tail_in(conflict, key), core);
         }
         self.one_by_one = self.calls.len();
         if let Some(call) = self.calls.front_mut() {
@@ -459,7 +462,7 @@ impl Call {
                 missing.push(at);
             }
         }
-        self.is_in_keyed_set = core.layout.has_keys();
+        self.is_in_keyed_set = core.collections.has_keys();
         self.mode = match missing.len() {
             _ if found.is_empty() => Mode::Write,
             0 => Mode::Read,

@@ -25,9 +25,9 @@ use crate::error::{Effect, Error, ErrorKind};
 use crate::names::Name;
 use crate::spi::{Committed, Entry, Listing, Page, Stamp, Txn};
 use crate::time::Instant;
+use crate::work_set::collections::Collections;
 use crate::work_set::dead_letters::Selection;
 use crate::work_set::item::Status;
-use crate::work_set::layout::Layout;
 use crate::work_set::lists::{Cancellations, List};
 use crate::work_set::options::Retention;
 use crate::work_set::queues::InQueue;
@@ -223,13 +223,15 @@ impl Editor {
         }
         let call = &self.calls[0];
         let ids = call.next_ids(core);
-        let mut txn = read_items(Txn::new(), &core.layout, ids);
-        for collection in [&core.layout.dead].into_iter().chain(core.layout.queues().map(|it| &it.blocked)) {
+        let mut txn = read_items(Txn::new(), &core.collections, ids);
+        for collection in
+            [&core.collections.dead].into_iter().chain(core.collections.queues().map(|it| &it.blocked))
+        {
             txn = ids.iter().fold(txn, |txn, id| txn.read_back(collection.clone(), Page::only(id.clone())));
         }
-        txn = read_settings(txn, &core.layout);
+        txn = read_settings(txn, &core.collections);
         if call.edit.concerns_open_items() {
-            let key = &core.layout.cancellations;
+            let key = &core.collections.cancellations;
             txn = txn.read_back(key.collection().clone(), Page::only(key.name().clone()));
         }
         Some((Step::ReadItems, txn))
@@ -311,7 +313,7 @@ impl Editor {
         let batch =
             Batch { items: found_items(committed), letters, blocked, lists: Vec::new(), cancellations };
         let keys = call.edit.keys(&batch.items);
-        if !keys.is_empty() && !core.layout.has_keys() {
+        if !keys.is_empty() && !core.collections.has_keys() {
             self.fail_first(&has_no_keys("replace an item of", &core.name), out);
             return None;
         }
@@ -321,7 +323,7 @@ impl Editor {
         }
         // Only its list shows whether an open item is claimed. An edit also takes the id out of it.
         let list_of = |(_, record): &(Stamp, Record)| match record.stage {
-            Stage::Open { due } => Some((core.layout.lists(due), record.list.clone()?)),
+            Stage::Open { due } => Some((core.collections.lists(due), record.list.clone()?)),
             _ => None,
         };
         let mut lists = BTreeSet::new();
@@ -335,7 +337,7 @@ impl Editor {
         for (collection, name) in lists {
             txn = txn.read_back(collection.clone(), Page::only(name));
         }
-        let txn = Tails::read(txn, &core.layout, &keys);
+        let txn = Tails::read(txn, &core.collections, &keys);
         Some((Step::ReadLists(batch, keys.into_iter().collect()), txn))
     }
 
@@ -350,7 +352,7 @@ impl Editor {
         let call = self.calls.front_mut()?;
         let recalls = call.edit.recalls(&batch.items);
         let found =
-            batch.write(&call.edit, call.next_ids(core), &core.layout, millis(context.wall), &mut draft);
+            batch.write(&call.edit, call.next_ids(core), &core.collections, millis(context.wall), &mut draft);
         if draft.is_empty() {
             call.found.extend(found);
             return None;
@@ -387,7 +389,7 @@ impl Batch {
         mut self,
         edit: &Edit,
         ids: &[Name],
-        layout: &Layout,
+        collections: &Collections,
         now: u64,
         draft: &mut Draft<'_>,
     ) -> Vec<Option<Status>> {
@@ -438,7 +440,7 @@ impl Batch {
         if let Edit::Cancel(retention) = edit {
             draft.keep_done_for(*retention);
         }
-        self.announce_cancellations(interrupted, layout, draft);
+        self.announce_cancellations(interrupted, collections, draft);
         found
     }
 
@@ -473,14 +475,14 @@ impl Batch {
     }
 
     /// Names claimed items to their workers: see [`cancel`](super::super::finish).
-    fn announce_cancellations(&self, ids: Vec<Name>, layout: &Layout, draft: &mut Draft<'_>) {
+    fn announce_cancellations(&self, ids: Vec<Name>, collections: &Collections, draft: &mut Draft<'_>) {
         if ids.is_empty() {
             return;
         }
         let before = self.cancellations.as_ref();
         let known = before.and_then(|entry| Cancellations::decode(entry.value())).unwrap_or_default();
         let value = known.followed_by(ids, draft.limits.value_bytes / 16).encode();
-        draft.put(&layout.cancellations, before.map(Entry::stamp), value);
+        draft.put(&collections.cancellations, before.map(Entry::stamp), value);
     }
 }
 
@@ -502,7 +504,7 @@ impl Call {
     /// key it may need two more.
     fn next_ids(&self, core: &Core) -> &[Name] {
         let rest = self.ids.get(self.found.len()..).unwrap_or_default();
-        let entries = if core.layout.has_keys() { 5 } else { 3 };
+        let entries = if core.collections.has_keys() { 5 } else { 3 };
         &rest[..rest.len().min((core.limits.items / entries).max(1))]
     }
 

@@ -5,7 +5,7 @@ use super::txn::{Items, found_items, millis, read_items};
 use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Committed, Listing, Page, Txn};
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::lists::{behind_time, retention_of};
 use crate::work_set::options::Retention;
 use crate::work_set::record::{Record, Stage};
@@ -30,8 +30,8 @@ impl Known {
         core: &Core,
         context: &Context<'_>,
     ) -> Txn {
-        let txn = read_items(txn, &core.layout, ids);
-        if core.has_undated { read_recent_lists(txn, &core.layout, context) } else { txn }
+        let txn = read_items(txn, &core.collections, ids);
+        if core.has_undated { read_recent_lists(txn, &core.collections, context) } else { txn }
     }
 
     /// Returns `None` if the request has to be repeated.
@@ -50,9 +50,9 @@ impl Known {
 }
 
 /// Adds a read of some done lists of the last day. They show the retention of today's workers.
-pub(crate) fn read_recent_lists(txn: Txn, layout: &Layout, context: &Context<'_>) -> Txn {
+pub(crate) fn read_recent_lists(txn: Txn, collections: &Collections, context: &Context<'_>) -> Txn {
     let day_ago = millis(context.wall).saturating_sub(Retention::default().end(0));
-    txn.read_back(layout.done.clone(), Page::after(behind_time(day_ago), RECENT_LISTS))
+    txn.read_back(collections.done.clone(), Page::after(behind_time(day_ago), RECENT_LISTS))
 }
 
 /// The longest retention in the names of these lists.

@@ -47,7 +47,7 @@ use crate::session::{LossReason, Outage, Shared};
 use crate::spi::{Capabilities, Committed, Conflict, Entry, Listing, Txn, WatchEvent};
 use crate::time::Instant;
 use crate::visible::Visible;
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::lists::Origin;
 use crate::work_set::options::{Policy, Retention};
 use crate::work_set::queues::InQueue;
@@ -84,7 +84,7 @@ impl Process {
 pub(crate) struct Core {
     pub(super) name: Name,
     pub(super) process: Process,
-    pub(super) layout: Layout,
+    pub(super) collections: Collections,
     pub(super) limits: Limits,
     pub(super) session: SessionState,
     /// Whether a shutdown has begun. The process claims nothing more, but can still add and edit.
@@ -118,18 +118,18 @@ pub(crate) struct Core {
 
 impl Core {
     pub(super) fn new(name: Name, process: Process, capabilities: &Capabilities) -> Self {
-        let layout = Layout::new(&name);
+        let collections = Collections::new(&name);
         Self {
-            workers: Workers::new(layout.workers.clone()),
-            control: Control::new(layout.settings.clone()),
-            outlived: Outlived::new(layout.outlived.clone()),
+            workers: Workers::new(collections.workers.clone()),
+            control: Control::new(collections.settings.clone()),
+            outlived: Outlived::new(collections.outlived.clone()),
             outage: None,
             former_sessions: VecDeque::new(),
             former_lists: BTreeSet::new(),
             lost_claims: LostClaims::default(),
             name,
             process,
-            layout,
+            collections,
             limits: Limits::of(capabilities),
             session: SessionState::default(),
             is_finishing: false,
@@ -155,7 +155,7 @@ impl Core {
             turns,
             reserver,
             // These follow the inputs.
-            layout: _,
+            collections: _,
             session: _,
             pending: _,
             restraint: _,
@@ -178,7 +178,7 @@ impl Core {
         } = self;
         turns.reset(cause);
         match cause {
-            Reset::Layout => {
+            Reset::Collections => {
                 // Keys are enabled only without items. A claim that has raced with that is of a stray.
                 held.lose_all(LossReason::Removed, out);
                 workers.watch_anew(out);
@@ -280,16 +280,16 @@ impl Core {
     /// Builds the request that joins the workers, and reads the settings.
     pub(super) fn join(&self, claims: bool, context: &Context<'_>) -> Option<(Joining, Txn)> {
         let (joining, txn) = self.workers.join(self.session.id()?, claims, context);
-        Some((joining, read_settings(txn, &self.layout)))
+        Some((joining, read_settings(txn, &self.collections)))
     }
 
-    /// Changes to the layout that the `settings` of a join ask for. Returns whether that is another one.
-    pub(super) fn adopt_layout(&mut self, settings: Option<&Entry>) -> bool {
+    /// Changes to the collections that the `settings` of a join ask for. Returns whether they differ.
+    pub(super) fn adopt_collections(&mut self, settings: Option<&Entry>) -> bool {
         let has_keys = has_keys(settings);
-        if has_keys == self.layout.has_keys() {
+        if has_keys == self.collections.has_keys() {
             return false;
         }
-        self.layout = Layout::of(&self.name, has_keys);
+        self.collections = Collections::of(&self.name, has_keys);
         true
     }
 
@@ -332,7 +332,7 @@ impl Core {
         if !self.control.is_known() {
             return false;
         }
-        let mut crashes = Crash::all_in(self.control.get(&self.layout.crashes));
+        let mut crashes = Crash::all_in(self.control.get(&self.collections.crashes));
         crashes.retain(|crash| {
             crash.precedes(self.process.origin) && !self.has_outlived(crash.session.as_str())
         });
@@ -361,8 +361,8 @@ impl Core {
 
     /// Handles the consequences of a conflict that are the same for all parts.
     pub(super) fn on_conflict(&mut self, purpose: &Purpose, conflict: &Conflict) {
-        let names_tally = self.workers.is_own_entry_in(conflict, &self.layout.tallies);
-        let names_worker = self.workers.is_own_entry_in(conflict, &self.layout.workers);
+        let names_tally = self.workers.is_own_entry_in(conflict, &self.collections.tallies);
+        let names_worker = self.workers.is_own_entry_in(conflict, &self.collections.workers);
         // A claim that misses the worker's entry also ends all claims. The claimer does that.
         if names_tally || (names_worker && !purpose.claims()) {
             // Only this process may write those entries.
@@ -370,8 +370,8 @@ impl Core {
             self.held.doubt_lists();
         }
         if purpose.adds_items() {
-            self.reserver.on_conflict(conflict, &self.layout);
-            if conflict.keys.contains(&self.layout.settings) {
+            self.reserver.on_conflict(conflict, &self.collections);
+            if conflict.keys.contains(&self.collections.settings) {
                 // Only a join reads again whether the work-set has keys.
                 self.workers.rejoin();
             }
@@ -381,7 +381,7 @@ impl Core {
     /// Takes note of the entries that a commit has written for this process.
     pub(super) fn on_written(&mut self, writes: &OwnWrites, committed: &Committed) {
         self.workers.on_written(writes, committed);
-        self.reserver.on_written(committed, &self.layout);
+        self.reserver.on_written(committed, &self.collections);
         self.turns.on_written(writes, committed);
     }
 
@@ -389,7 +389,7 @@ impl Core {
     pub(super) fn on_settings_changed(&mut self) {
         self.turns.request_sweep();
         self.review_key_limits();
-        if self.control.has_keys() != self.layout.has_keys() {
+        if self.control.has_keys() != self.collections.has_keys() {
             self.workers.rejoin();
         }
     }
@@ -397,7 +397,7 @@ impl Core {
     /// Whether the `settings` that were just read agree with this process on keys. If not, it joins
     /// again.
     pub(super) fn confirm_keys(&mut self, settings: &Listing) -> bool {
-        let is_right = has_keys(settings.entries().first()) == self.layout.has_keys();
+        let is_right = has_keys(settings.entries().first()) == self.collections.has_keys();
         if !is_right {
             self.workers.rejoin();
         }
@@ -406,7 +406,7 @@ impl Core {
 
     /// Begins a transaction that writes items. Returns `None` until this process has joined.
     pub(super) fn draft<'a>(&'a self, context: &'a Context<'_>) -> Option<Draft<'a>> {
-        Some(Draft::new(&self.layout, self.workers.me()?, self.limits, context.into()))
+        Some(Draft::new(&self.collections, self.workers.me()?, self.limits, context.into()))
     }
 
     pub(super) fn begin_finishing(&mut self) {

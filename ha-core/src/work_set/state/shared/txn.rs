@@ -16,7 +16,7 @@ use crate::defects::{Bug, planted};
 use crate::engine::Context;
 use crate::names::Name;
 use crate::spi::{Capabilities, Committed, Key, Listing, Naming, Operation, Page, Stamp, Txn};
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::lists::{
     Bundle, List, Part, Terms, claims_name, done_name, due_name, kept_name, ready_name, survivors_name,
     suspects_name, turns_name,
@@ -131,7 +131,7 @@ impl Group {
 /// A transaction that is being built. A method that takes a stamp requires the entry to be
 /// unchanged.
 pub(crate) struct Draft<'a> {
-    layout: &'a Layout,
+    collections: &'a Collections,
     me: &'a Me,
     pub(crate) limits: Limits,
     moment: Moment<'a>,
@@ -155,9 +155,9 @@ pub(crate) struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
-    pub(crate) fn new(layout: &'a Layout, me: &'a Me, limits: Limits, moment: Moment<'a>) -> Self {
+    pub(crate) fn new(collections: &'a Collections, me: &'a Me, limits: Limits, moment: Moment<'a>) -> Self {
         Self {
-            layout,
+            collections,
             me,
             limits,
             moment,
@@ -228,7 +228,7 @@ impl<'a> Draft<'a> {
     // Items ---------------------------------------------------------------------------------------
 
     pub(crate) fn create_item(&mut self, id: &Name, record: &Record) {
-        let key = self.layout.items.key(id.clone());
+        let key = self.collections.items.key(id.clone());
         let value = self.encode(id, record, Position::Last, None);
         self.txn.push(Operation::Create { key, value, owned: false, naming: Naming::Reusable });
         self.creates_items = true;
@@ -275,7 +275,7 @@ impl<'a> Draft<'a> {
     /// An id may leave a list only under this guard. A rollback after the read can restore an item
     /// that belongs to the list.
     pub(crate) fn skip_item(&mut self, id: &Name, stamp: Option<&Stamp>) {
-        let key = self.layout.items.key(id.clone());
+        let key = self.collections.items.key(id.clone());
         self.edit(|txn| match stamp {
             Some(stamp) => txn.unchanged(stamp.clone()),
             None => txn.absent(key),
@@ -336,7 +336,7 @@ impl<'a> Draft<'a> {
     }
 
     fn create_claim_list(&mut self, name: Name, bundle: &Bundle) -> usize {
-        let key = self.layout.claims.key(name);
+        let key = self.collections.claims.key(name);
         self.edit(|txn| {
             txn.held(self.me.stamp.clone()).granting().create_persistent(key, bundle.encode(), Naming::Unique)
         });
@@ -387,13 +387,13 @@ impl<'a> Draft<'a> {
             if planted(Bug::PutOffUnlisted) && due != 0 {
                 continue;
             }
-            let key = self.layout.lists(due).key(name);
+            let key = self.collections.lists(due).key(name);
             self.edit(|txn| txn.create_persistent(key, list.encode(), Naming::Unique));
         }
         if !self.done.ids.is_empty() {
             let name =
                 done_name(self.moment.now, self.retention.unwrap_or_default(), &self.me.name, self.number());
-            let key = self.layout.done.key(name);
+            let key = self.collections.done.key(name);
             let value = self.done.encode();
             self.edit(|txn| txn.create_persistent(key, value, Naming::Unique));
         }
@@ -404,14 +404,14 @@ impl<'a> Draft<'a> {
             // that fails instead: `enable_keys` changes all tallies, and a deletion removes them.
             match &self.me.settings {
                 Some(settings) => self.require_unchanged(settings.clone()),
-                None => self.require_absent(self.layout.settings.clone()),
+                None => self.require_absent(self.collections.settings.clone()),
             }
         }
         if self.change != Tally::default() {
             let mut tally = self.me.tally;
             tally.add(self.change);
             writes.tally = Some((self.txn.operations().len(), tally));
-            let key = self.layout.tallies.key(self.me.name.clone());
+            let key = self.collections.tallies.key(self.me.name.clone());
             self.edit(|txn| match &self.me.tally_stamp {
                 Some(stamp) => txn.update(stamp.clone(), tally.encode()),
                 None => txn.create_persistent(key, tally.encode(), Naming::Unique),
@@ -434,7 +434,7 @@ impl<'a> Draft<'a> {
     }
 
     fn finish_queues(&mut self, writes: &mut OwnWrites) {
-        let Some(queues) = self.layout.queues() else { return };
+        let Some(queues) = self.collections.queues() else { return };
         writes.has_parked = self.queues.has_parked();
         let turns = std::mem::take(&mut self.queues).finish(&mut self.txn, queues);
         if !turns.is_empty() {
@@ -517,7 +517,7 @@ impl<'a> Draft<'a> {
                 self.done.ids.push(id.clone());
             }
             Stage::Dead { at } => {
-                let key = self.layout.dead.key(id.clone());
+                let key = self.collections.dead.key(id.clone());
                 let value = Letter::encode(*at, &record.reason);
                 self.edit(|txn| txn.create_persistent(key, value, Naming::Reusable));
                 self.steps += 1;
@@ -555,13 +555,17 @@ impl<'a> Draft<'a> {
 pub(crate) type Items = BTreeMap<Name, (Stamp, Record)>;
 
 /// Adds a read of each of these items to `txn`.
-pub(crate) fn read_items<'a>(txn: Txn, layout: &Layout, ids: impl IntoIterator<Item = &'a Name>) -> Txn {
-    ids.into_iter().fold(txn, |txn, id| txn.read_back(layout.items.clone(), Page::only(id.clone())))
+pub(crate) fn read_items<'a>(
+    txn: Txn,
+    collections: &Collections,
+    ids: impl IntoIterator<Item = &'a Name>,
+) -> Txn {
+    ids.into_iter().fold(txn, |txn, id| txn.read_back(collections.items.clone(), Page::only(id.clone())))
 }
 
 /// Adds a read of the work-set's settings to `txn`.
-pub(crate) fn read_settings(txn: Txn, layout: &Layout) -> Txn {
-    txn.read_back(layout.settings.collection().clone(), Page::only(layout.settings.name().clone()))
+pub(crate) fn read_settings(txn: Txn, collections: &Collections) -> Txn {
+    txn.read_back(collections.settings.collection().clone(), Page::only(collections.settings.name().clone()))
 }
 
 /// The items that [`read_items`] has found. `committed` must have no other reads.

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use crate::names::Name;
 use crate::spi::{Committed, Conflict, Page, Txn};
 use crate::time::Instant;
-use crate::work_set::layout::Layout;
+use crate::work_set::collections::Collections;
 use crate::work_set::record::Stage;
 use crate::work_set::state::shared::txn::found_items;
 use crate::work_set::state::{Core, Reply};
@@ -28,23 +28,23 @@ pub(crate) enum Step {
 
 impl OrphanLetters {
     /// Notes the dead letters that the conflict of any part names.
-    pub(crate) fn notice(&mut self, conflict: &Conflict, layout: &Layout) {
-        let letters = conflict.keys.iter().filter(|key| *key.collection() == layout.dead);
+    pub(crate) fn notice(&mut self, conflict: &Conflict, collections: &Collections) {
+        let letters = conflict.keys.iter().filter(|key| *key.collection() == collections.dead);
         self.0.extend(letters.map(|key| key.name().clone()));
     }
 
-    pub(crate) fn next_request(&mut self, layout: &Layout) -> Option<(Step, Txn)> {
+    pub(crate) fn next_request(&mut self, collections: &Collections) -> Option<(Step, Txn)> {
         let id = self.0.pop_first()?;
         let txn = Txn::new()
-            .read_back(layout.items.clone(), Page::only(id.clone()))
-            .read_back(layout.dead.clone(), Page::only(id.clone()));
+            .read_back(collections.items.clone(), Page::only(id.clone()))
+            .read_back(collections.dead.clone(), Page::only(id.clone()));
         Some((Step::Read(id), txn))
     }
 
     pub(crate) fn on_reply(step: Step, reply: Reply, core: &mut Core, now: Instant) -> Option<(Step, Txn)> {
         match (step, reply) {
             (Step::Read(id), Reply::Committed(committed)) => {
-                return Self::delete(id, committed, &core.layout);
+                return Self::delete(id, committed, &core.collections);
             }
             (Step::Read(_), Reply::Conflict(_)) => core.back_off(now),
             // Nothing is retried here. If the orphan stays, the next conflict names it again.
@@ -53,12 +53,12 @@ impl OrphanLetters {
         None
     }
 
-    fn delete(id: Name, mut committed: Committed, layout: &Layout) -> Option<(Step, Txn)> {
+    fn delete(id: Name, mut committed: Committed, collections: &Collections) -> Option<(Step, Txn)> {
         let letter = committed.reads.pop()?.into_entries().pop()?;
         let txn = match found_items(committed).remove(&id) {
             Some((_, record)) if matches!(record.stage, Stage::Dead { .. }) => return None,
             Some((stamp, _)) => Txn::new().unchanged(stamp),
-            None => Txn::new().absent(layout.items.key(id)),
+            None => Txn::new().absent(collections.items.key(id)),
         };
         Some((Step::Delete, txn.delete(letter.stamp().clone())))
     }

@@ -58,8 +58,8 @@ impl DeadRetention {
             return None;
         }
         // Each dead letter has two entries, and a third if it blocks a key.
-        let letters = core.limits.items / if core.layout.has_keys() { 3 } else { 2 };
-        let txn = Txn::new().read_back(core.layout.dead.clone(), Page::oldest(letters));
+        let letters = core.limits.items / if core.collections.has_keys() { 3 } else { 2 };
+        let txn = Txn::new().read_back(core.collections.dead.clone(), Page::oldest(letters));
         Some((Step::ReadLetters, txn))
     }
 
@@ -79,8 +79,8 @@ impl DeadRetention {
                     return None;
                 }
                 let ids = || letters.iter().map(|it| it.key().name());
-                let mut txn = read_items(Txn::new(), &core.layout, ids());
-                if let Some(Queues { blocked, .. }) = core.layout.queues() {
+                let mut txn = read_items(Txn::new(), &core.collections, ids());
+                if let Some(Queues { blocked, .. }) = core.collections.queues() {
                     txn = ids().fold(txn, |txn, id| txn.read_back(blocked.clone(), Page::only(id.clone())));
                 }
                 return Some((Step::ReadItems(letters), txn));

@@ -91,7 +91,7 @@ impl Upkeep {
     /// Looks at the conflict of any part for what has to be repaired.
     pub(super) fn on_conflict(&mut self, conflict: &Conflict, core: &mut Core) {
         self.rescuer.notice_doubts(&mut core.held);
-        self.orphan_letters.notice(conflict, &core.layout);
+        self.orphan_letters.notice(conflict, &core.collections);
     }
 
     pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
@@ -121,13 +121,13 @@ impl Upkeep {
             Task::TellOutlived => wrap(core.outlived.next_request(core.workers.me()), Step::Outlived),
             Task::RecordWait => core
                 .lost_claims
-                .next_request(&core.control, &core.layout.settings)
+                .next_request(&core.control, &core.collections.settings)
                 .map(|txn| (Step::RecordWait, txn)),
             Task::Reconcile => wrap(self.recheck.next_request(core, out), Step::Reconcile),
             Task::MakeRoom if !self.cleaner.is_urgent() => None,
             Task::MakeRoom | Task::DeleteDone => wrap(self.cleaner.next_request(core, context), Step::Done),
             Task::DeleteDead => wrap(self.dead_retention.next_request(core), Step::Dead),
-            Task::DeleteOrphan => wrap(self.orphan_letters.next_request(&core.layout), Step::Orphan),
+            Task::DeleteOrphan => wrap(self.orphan_letters.next_request(&core.collections), Step::Orphan),
         }
     }
 
@@ -186,7 +186,7 @@ impl Part for Upkeep {
         let Self { rescuer, recheck, cleaner, orphan_letters, dead_retention: _, head_start_ends: _ } = self;
         match cause {
             // Their cursors and lists are from the other collections.
-            Reset::Layout => {
+            Reset::Collections => {
                 *rescuer = Rescuer::default();
                 *cleaner = Cleaner::default();
             }

@@ -46,8 +46,8 @@ impl Recheck {
             (Self::Nothing, _) => return None,
             (Self::Worker, Some(name)) => {
                 let txn = Txn::new()
-                    .read_back(core.layout.workers.clone(), Page::only(name.clone()))
-                    .read_back(core.layout.tallies.clone(), Page::only(name.clone()));
+                    .read_back(core.collections.workers.clone(), Page::only(name.clone()))
+                    .read_back(core.collections.tallies.clone(), Page::only(name.clone()));
                 return Some((Step::Worker, txn));
             }
             // The process may still hold claims under an earlier name.
@@ -121,7 +121,7 @@ fn check_claims(core: &Core, from: u64) -> Option<(Step, Txn)> {
         txn = txn.held(held.stamp.clone());
     }
     for list in &lists {
-        txn = txn.read_back(core.layout.claims.clone(), Page::only(list.clone()));
+        txn = txn.read_back(core.collections.claims.clone(), Page::only(list.clone()));
     }
     (!claims.is_empty()).then_some((Step::Claims { claims, lists }, txn))
 }

@@ -222,13 +222,13 @@ impl Rescuer {
                 }
             }
         }
-        let layout = &core.layout;
+        let collections = &core.collections;
         let page = |limit| Page::new(Order::Name { after: self.cursor.clone() }, limit);
         let (action, txn) = if self.phase == Phase::Tallies {
-            (Action::ReadTallies, Txn::new().read_back(layout.tallies.clone(), page(TALLIES)))
+            (Action::ReadTallies, Txn::new().read_back(collections.tallies.clone(), page(TALLIES)))
         } else {
             let page = self.only.clone().map_or_else(|| page(LISTS), Page::only);
-            (Action::ReadLists, Txn::new().read_back(layout.claims.clone(), page))
+            (Action::ReadLists, Txn::new().read_back(collections.claims.clone(), page))
         };
         Some((self.step(action), txn))
     }
@@ -317,7 +317,7 @@ impl Rescuer {
     fn on_conflict(&mut self, action: Action, conflict: &Conflict, core: &Core, claimer: &mut Claimer) {
         match action {
             Action::TakeBack { worker, .. } | Action::Probe(Found { worker, .. })
-                if conflict.keys.contains(&core.layout.workers.key(worker.clone())) =>
+                if conflict.keys.contains(&core.collections.workers.key(worker.clone())) =>
             {
                 self.found.retain(|found| found.worker != worker);
                 // The lists of an heir have the name of another worker.
@@ -327,7 +327,7 @@ impl Rescuer {
             }
             Action::TakeBack { .. } => {
                 self.is_incomplete = true;
-                self.skips_crash |= conflict.keys.contains(&core.layout.crashes);
+                self.skips_crash |= conflict.keys.contains(&core.collections.crashes);
             }
             Action::InheritTallies(_) => self.next_phase(claimer),
             Action::Probe(_) => self.is_incomplete = true,
@@ -445,7 +445,7 @@ impl Rescuer {
                 continue;
             }
             draft.delete(entry.stamp());
-            draft.require_absent(core.layout.workers.key(name.clone()));
+            draft.require_absent(core.collections.workers.key(name.clone()));
             draft.inherit(Tally::decode(entry.value()).unwrap_or_default());
         }
         self.cursor = tallies.entries().last().map(|entry| entry.key().name().clone());
@@ -473,8 +473,10 @@ impl Found {
     fn read_items(&self, core: &Core) -> Txn {
         match self.bundle.len().min(core.limits.items) {
             // An empty list has no items to read, but the reply leads to its deletion.
-            0 => Txn::new().read_back(core.layout.claims.clone(), Page::by_name(1)),
-            count => read_items(Txn::new(), &core.layout, self.bundle.items().take(count).map(|(_, id)| id)),
+            0 => Txn::new().read_back(core.collections.claims.clone(), Page::by_name(1)),
+            count => {
+                read_items(Txn::new(), &core.collections, self.bundle.items().take(count).map(|(_, id)| id))
+            }
         }
     }
 
@@ -492,9 +494,9 @@ impl Found {
         {
             let crash =
                 Crash { origin, session: Name::internal(session), item: short_hash(id.as_str()), at: now };
-            let entry = core.control.get(&core.layout.crashes);
+            let entry = core.control.get(&core.collections.crashes);
             if let Some(value) = crash.added_to(entry, core.limits.value_bytes) {
-                draft.put(&core.layout.crashes, entry.map(Entry::stamp), value);
+                draft.put(&core.collections.crashes, entry.map(Entry::stamp), value);
             }
         }
     }
@@ -580,5 +582,5 @@ fn require_dead(draft: &mut Draft<'_>, worker: &Name, core: &Core) {
     if planted(Bug::TakenFromTheLiving) {
         return;
     }
-    draft.require_absent(core.layout.workers.key(worker.clone()));
+    draft.require_absent(core.collections.workers.key(worker.clone()));
 }

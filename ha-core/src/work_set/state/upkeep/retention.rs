@@ -113,22 +113,25 @@ impl Cleaner {
         if !self.is_running || !core.workers.has_joined() {
             return None;
         }
-        let layout = &core.layout;
+        let collections = &core.collections;
         if let Some((stamp, list)) = self.expired.pop_front() {
             self.is_urgent &= !self.expired.is_empty();
             let txn = match list.ids.as_slice() {
                 // An empty list has no items to read, but the reply leads to its deletion.
-                [] => Txn::new().read_back(layout.done.clone(), Page::by_name(1)),
-                ids => read_items(Txn::new(), layout, ids.iter().take(core.limits.items)),
+                [] => Txn::new().read_back(collections.done.clone(), Page::by_name(1)),
+                ids => read_items(Txn::new(), collections, ids.iter().take(core.limits.items)),
             };
             return Some((Step::ReadItems { stamp, list }, txn));
         }
         let txn = Txn::new()
-            .read_back(layout.done.clone(), Page::by_name(if self.is_behind { LONG_PAGE } else { LISTS }))
-            .read_back(layout.tallies.clone(), Page::by_name(Page::MAX_LIMIT));
-        let mut txn = read_recent_lists(txn, layout, context);
+            .read_back(
+                collections.done.clone(),
+                Page::by_name(if self.is_behind { LONG_PAGE } else { LISTS }),
+            )
+            .read_back(collections.tallies.clone(), Page::by_name(Page::MAX_LIMIT));
+        let mut txn = read_recent_lists(txn, collections, context);
         if let Some(skipped) = &self.skipped {
-            txn = txn.read_back(layout.done.clone(), Page::after(skipped.last.clone(), LONG_PAGE));
+            txn = txn.read_back(collections.done.clone(), Page::after(skipped.last.clone(), LONG_PAGE));
         }
         // It is read last. If it is absent, the items of these lists were done before it is created.
         let pause = backup::pause();

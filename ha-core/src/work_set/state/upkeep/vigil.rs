@@ -64,7 +64,7 @@ impl Vigil {
     /// Builds the request that confirms the absence of `worker`, and looks for a report of its crash.
     pub(super) fn probe(worker: &Name, core: &Core) -> Txn {
         let reports = Page::after(Name::internal(reports_of(worker)), 1);
-        Txn::new().absent(core.layout.workers.key(worker.clone())).read_back(crashes(), reports)
+        Txn::new().absent(core.collections.workers.key(worker.clone())).read_back(crashes(), reports)
     }
 
     pub(super) fn on_probed(&mut self, worker: Name, committed: &Committed, core: &Core, now: Instant) {

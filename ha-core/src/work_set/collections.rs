@@ -67,7 +67,7 @@ pub(crate) fn follows_items(part: &str) -> bool {
 
 /// The collections of one work-set.
 #[derive(Clone, Debug)]
-pub(super) struct Layout {
+pub(super) struct Collections {
     /// The items, by id.
     pub(super) items: Collection,
     /// Lists of items that can be claimed, the most urgent first, then the oldest.
@@ -100,7 +100,7 @@ pub(super) struct Layout {
     queues: Option<Arc<Queues>>,
 }
 
-impl Layout {
+impl Collections {
     /// The collections of a work-set without keys.
     pub(super) fn new(name: &Name) -> Self {
         let of_sessions = |part: &str| Collection::of(KIND, &[name, &Name::internal(part)]);

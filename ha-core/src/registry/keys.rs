@@ -2,7 +2,7 @@
 //!
 //! An entry stays on its page. A move would need two writes, and a watcher that saw them in the
 //! wrong order would report the entry as withdrawn. When the pages become uneven, the publisher
-//! [repacks](Layout::repack) them all, and begins a new publication.
+//! [repacks](Placement::repack) them all, and begins a new publication.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -52,7 +52,7 @@ impl Total {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Layout {
+pub(super) struct Placement {
     entries: BTreeMap<Arc<str>, Placed>,
     pages: Vec<Page>,
     /// The bytes of all keys and values.
@@ -75,7 +75,7 @@ struct Page {
     shrunk_at: u64,
 }
 
-impl Layout {
+impl Placement {
     pub(super) fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
@@ -155,7 +155,7 @@ impl Layout {
         is_sparse || self.pages.iter().any(|page| page.size > PAGE_BYTES_MAX)
     }
 
-    /// Places all entries anew. Any two pages then have more than fits on one, so the layout is not
+    /// Places all entries anew. Any two pages then have more than fits on one, so the placement is not
     /// uneven.
     pub(super) fn repack(&mut self) {
         let old = std::mem::take(self);
@@ -186,48 +186,48 @@ impl Layout {
 mod tests {
     use bytes::Bytes;
 
-    use super::{Keys, Layout, PAGE_BYTES, Total, Values};
+    use super::{Keys, PAGE_BYTES, Placement, Total, Values};
     use crate::registry::Registry;
     use crate::registry::record::encode;
     use crate::spi::Capabilities;
 
-    fn filled(count: usize, bytes: usize) -> Layout {
-        let mut layout = Layout::default();
+    fn filled(count: usize, bytes: usize) -> Placement {
+        let mut placement = Placement::default();
         for n in 0..count {
-            layout.put(format!("{}/{n}", n % 10).into(), vec![0; bytes].into());
+            placement.put(format!("{}/{n}", n % 10).into(), vec![0; bytes].into());
         }
-        layout
+        placement
     }
 
     #[test]
     fn an_entry_keeps_its_page_when_it_grows() {
-        let mut layout = filled(100, 200);
-        let before = layout.put("0/0".into(), "small".into());
-        let after = layout.put("0/0".into(), vec![0; 2 * PAGE_BYTES].into());
+        let mut placement = filled(100, 200);
+        let before = placement.put("0/0".into(), "small".into());
+        let after = placement.put("0/0".into(), vec![0; 2 * PAGE_BYTES].into());
         assert_eq!(after.index, before.index);
-        assert!(after.version > before.version && !layout.is_uneven());
+        assert!(after.version > before.version && !placement.is_uneven());
     }
 
     #[test]
     fn the_same_value_again_is_no_new_version() {
-        let mut layout = Layout::default();
-        assert_eq!(layout.put("a".into(), "1".into()), layout.put("a".into(), "1".into()));
+        let mut placement = Placement::default();
+        assert_eq!(placement.put("a".into(), "1".into()), placement.put("a".into(), "1".into()));
     }
 
     #[test]
     fn a_replaced_value_counts_once_towards_the_limits() {
-        let mut layout = Layout::default();
-        layout.put("a".into(), "123".into());
+        let mut placement = Placement::default();
+        placement.put("a".into(), "123".into());
         let values = Values::from([("a".into(), "1".into()), ("bb".into(), "22".into())]);
-        assert_eq!(layout.total_with(&values), Total { entries: 2, bytes: 6 });
+        assert_eq!(placement.total_with(&values), Total { entries: 2, bytes: 6 });
     }
 
     #[test]
     fn a_prefix_withdraws_its_keys_and_no_other() {
-        let mut layout = filled(30, 1);
-        layout.remove(&Keys::Prefix("1/1".into()));
-        layout.remove(&Keys::Only("2/2".into()));
-        let keys: Vec<_> = layout.entries_on(0).into_iter().map(|(key, _)| key).collect();
+        let mut placement = filled(30, 1);
+        placement.remove(&Keys::Prefix("1/1".into()));
+        placement.remove(&Keys::Only("2/2".into()));
+        let keys: Vec<_> = placement.entries_on(0).into_iter().map(|(key, _)| key).collect();
         assert_eq!(keys[3..6], ["1/21", "2/12", "2/22"]);
         assert_eq!(keys.len(), 27);
     }
@@ -235,35 +235,35 @@ mod tests {
     #[test]
     fn repacking_evens_out_pages_that_are_nearly_empty_or_overfull() {
         for bytes in [0, 100, PAGE_BYTES / 2, Registry::MAX_VALUE_BYTES] {
-            let mut layout = filled(1_000, 100);
-            (1..10).for_each(|digit| layout.remove(&Keys::Prefix(digit.to_string())));
-            assert!(layout.is_uneven());
-            layout.repack();
+            let mut placement = filled(1_000, 100);
+            (1..10).for_each(|digit| placement.remove(&Keys::Prefix(digit.to_string())));
+            assert!(placement.is_uneven());
+            placement.repack();
             for n in 0..100 {
-                layout.put(format!("0/{}", n * 10).into(), vec![1; bytes].into());
+                placement.put(format!("0/{}", n * 10).into(), vec![1; bytes].into());
             }
-            assert_eq!(layout.is_uneven(), bytes > 100, "with {bytes} bytes");
-            layout.repack();
-            assert!(!layout.is_uneven(), "with {bytes} bytes");
+            assert_eq!(placement.is_uneven(), bytes > 100, "with {bytes} bytes");
+            placement.repack();
+            assert!(!placement.is_uneven(), "with {bytes} bytes");
         }
     }
 
     #[test]
     fn the_fullest_page_fits_every_backend_although_its_names_need_escapes() {
-        let mut layout = Layout::default();
+        let mut placement = Placement::default();
         let key = |n: usize| format!("{}{n}", "\"".repeat(190));
         for n in 0..10 {
-            layout.put(key(n).into(), Bytes::new());
+            placement.put(key(n).into(), Bytes::new());
         }
         let mut fullest = 0;
         for bytes in (0..).step_by(10) {
             for n in 0..10 {
-                layout.put(key(n).into(), vec![0; bytes].into());
+                placement.put(key(n).into(), vec![0; bytes].into());
             }
-            if layout.is_uneven() {
+            if placement.is_uneven() {
                 break;
             }
-            fullest = encode(&"\u{1}".repeat(200), usize::MAX, &layout.entries_on(0)).len();
+            fullest = encode(&"\u{1}".repeat(200), usize::MAX, &placement.entries_on(0)).len();
         }
         assert!((30_000..Capabilities::VALUE_BYTES).contains(&fullest), "{fullest}");
     }
