@@ -26,7 +26,7 @@ use crate::client::{
 use crate::config::{EtcdConfig, EtcdTls};
 use crate::error::{Failure, FailureKind};
 use crate::inner::{GrantedLease, SessionInner};
-use crate::keys::{Layout, session_text};
+use crate::keys::{Keyspace, session_text};
 use crate::rollback::RollbackDetector;
 use crate::txn::STEPS_MAX;
 use crate::witness;
@@ -174,7 +174,7 @@ const OTHER_VERSIONS: Duration = Duration::from_millis(250);
 struct Opener<'a> {
     backend: &'a EtcdBackend,
     request: SessionRequest,
-    layout: Layout,
+    keyspace: Keyspace,
     /// Paces the retries while there is no session yet.
     context: SessionContext,
 }
@@ -210,10 +210,10 @@ impl From<Error> for OpenError {
 
 impl<'a> Opener<'a> {
     fn new(backend: &'a EtcdBackend, request: SessionRequest) -> Result<Self, Error> {
-        let layout = Layout::new(&backend.config.prefix, &request.namespace);
+        let keyspace = Keyspace::new(&backend.config.prefix, &request.namespace);
         let context =
             SessionContext::new(SessionId::parse(&session_text(0))?, None, Arc::clone(&request.runtime));
-        Ok(Self { backend, request, layout, context: context.with_attempt_timeout(backend.config.timeout) })
+        Ok(Self { backend, request, keyspace, context: context.with_attempt_timeout(backend.config.timeout) })
     }
 
     /// Opens a session, or an observer.
@@ -267,7 +267,7 @@ impl<'a> Opener<'a> {
             connection.grant(lease, seconds).await
         });
         // The checks run beside the grant, because the lease is running out meanwhile.
-        let record = self.layout.session(&session_text(lease));
+        let record = self.keyspace.session(&session_text(lease));
         let granted = tokio::try_join!(
             biased;
             Box::pin(async { granting.await.map_err(OpenError::Request) }),
@@ -320,7 +320,7 @@ impl<'a> Opener<'a> {
         label: Vec<u8>,
     ) -> Result<Arc<SessionInner>, Error> {
         let id = SessionId::parse(&session_text(id))?;
-        Ok(Arc::new(SessionInner::new(id, capabilities(), client, self.layout.clone(), grant, label)))
+        Ok(Arc::new(SessionInner::new(id, capabilities(), client, self.keyspace.clone(), grant, label)))
     }
 }
 
@@ -343,7 +343,7 @@ async fn write_record(session: &SessionInner, grant: GrantedLease) -> Result<(),
                 |it| async move { it.grant(lease, seconds).await },
             )
             .await?;
-        let key = session.layout.witness(session.id().as_str());
+        let key = session.keyspace.witness(session.id().as_str());
         request.then.push(Step::Put { key, value: Vec::new(), lease: Lease::Of(lease) });
     }
     let answer = session.client.txn(request).await?;

@@ -52,13 +52,13 @@ impl CommitProtocol for SessionInner {
         let grant = self.require_lease(OPERATION)?;
         self.client.rollback.admit_grants(&txn, self.client.now())?;
         let operation = format!("{}.{:x}", self.id(), self.context.next_operation());
-        let plan = Plan::new(txn, operation, grant.lease, &self.layout)?;
+        let plan = Plan::new(txn, operation, grant.lease, &self.keyspace)?;
         let op_slot = if plan.evidence == Evidence::OpSlot { Some(self.op_slots.take().await) } else { None };
         Ok(Commit { may_batch: plan.is_batchable(), plan, op_slot })
     }
 
     async fn send(self: &Arc<Self>, commit: &mut Commit, epoch: u64) -> Result<Attempt, Error> {
-        let request = commit.plan.request(&self.layout, &self.record, epoch, commit.op_slot());
+        let request = commit.plan.request(&self.keyspace, &self.record, epoch, commit.op_slot());
         let answer = if commit.may_batch {
             self.send_batched(request, || commit.plan.touched()).await
         } else {
@@ -105,7 +105,7 @@ impl CommitProtocol for SessionInner {
     }
 
     async fn find(self: &Arc<Self>, commit: &Commit, epoch: u64) -> Result<Option<Revision>, Error> {
-        let keys = commit.plan.mark_keys(&self.layout, commit.op_slot());
+        let keys = commit.plan.mark_keys(&self.keyspace, commit.op_slot());
         let reads = keys.into_iter().map(|key| Step::Read(Read::key(key))).collect();
         let alive = Compare { key: self.record.clone(), is: Is::Present };
         let request = TxnRequest { when: vec![alive], then: reads, otherwise: Vec::new() };
@@ -130,7 +130,7 @@ impl CommitProtocol for SessionInner {
 
     /// A repeat is harmless, because a revision of creation never comes again.
     async fn undo(self: &Arc<Self>, created: &Stamp) -> Result<(), Error> {
-        let key = self.layout.entry(created.key());
+        let key = self.keyspace.entry(created.key());
         let when = vec![Compare { key: key.clone(), is: Is::CreatedAt(created.created().as_u64()) }];
         let request = TxnRequest { when, then: vec![Step::Delete(key)], otherwise: Vec::new() };
         self.client.txn(request).await.map(drop).map_err(into_error)
@@ -200,7 +200,7 @@ async fn listings(
 async fn explain(session: &SessionInner, plan: &Plan) -> Result<Decided, Failure> {
     let mut reads = plan.guard_reads();
     if plan.evidence == Evidence::Entries && plan.is_marked() {
-        let marks = plan.mark_keys(&session.layout, None);
+        let marks = plan.mark_keys(&session.keyspace, None);
         reads.extend(marks.into_iter().map(|key| Step::Read(Read::key(key))));
     }
     reads.push(Step::Read(Read::revisions(session.record.clone())));

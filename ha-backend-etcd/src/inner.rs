@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use crate::batch::Batcher;
 use crate::client::{Client, Found, Kv, Lane, Read};
 use crate::error::{Failure, FailureKind};
-use crate::keys::{Layout, session_text};
+use crate::keys::{Keyspace, session_text};
 use crate::rollback::Header;
 
 /// The longest read-back that is cached, in entries.
@@ -27,7 +27,7 @@ pub(crate) struct SessionInner {
     pub(crate) context: SessionContext,
     pub(crate) capabilities: &'static Capabilities,
     pub(crate) client: Client,
-    pub(crate) layout: Layout,
+    pub(crate) keyspace: Keyspace,
     /// `None` for an observer.
     pub(crate) grant: Option<GrantedLease>,
     /// The key of the session's record. An observer never writes it.
@@ -77,11 +77,11 @@ impl SessionInner {
         id: SessionId,
         capabilities: &'static Capabilities,
         client: Client,
-        layout: Layout,
+        keyspace: Keyspace,
         grant: Option<GrantedLease>,
         label: Vec<u8>,
     ) -> Self {
-        let record = layout.session(id.as_str());
+        let record = keyspace.session(id.as_str());
         let witnessed = grant.is_some_and(|grant| grant.has_witness).then(tokio::sync::Mutex::default);
         let context = SessionContext::new(id, grant.map(|grant| grant.ttl), Arc::clone(&client.runtime));
         Self {
@@ -89,7 +89,7 @@ impl SessionInner {
             generation: client.rollback.generation(),
             capabilities,
             client,
-            layout,
+            keyspace,
             grant,
             record,
             label,
@@ -193,7 +193,7 @@ impl SessionInner {
     /// Checks that the record of `lease` is gone. A member of another cluster does not know the
     /// lease either, but a read is verified to come from ours.
     async fn expect_gone(&self, lease: i64) -> Result<(), Failure> {
-        let record = self.layout.session(&session_text(lease));
+        let record = self.keyspace.session(&session_text(lease));
         match self.client.read_once(&Read::revisions(record)).await {
             Ok((_, found)) if found.kvs.is_empty() => Ok(()),
             Ok(_) => Err(Failure::new(

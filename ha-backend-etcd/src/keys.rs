@@ -25,11 +25,11 @@ const USUAL_BYTES: usize = 96;
 
 /// The keys of one namespace.
 #[derive(Clone, Debug)]
-pub(crate) struct Layout {
+pub(crate) struct Keyspace {
     root: String,
 }
 
-impl Layout {
+impl Keyspace {
     /// The keys of `namespace` below `prefix`.
     pub(crate) fn new(prefix: &str, namespace: &Name) -> Self {
         Self { root: format!("{prefix}/{}", utf8_percent_encode(namespace.as_str(), ESCAPED)) }
@@ -273,10 +273,10 @@ mod tests {
     use bytes::Bytes;
     use ha_core::spi::{Collection, CollectionPage, Cursor, Name, Naming, Revision, Stamp};
 
-    use super::{Detail, Layout, seal, unseal};
+    use super::{Detail, Keyspace, seal, unseal};
 
-    fn layout(namespace: &str) -> Layout {
-        Layout::new("/ha", &Name::parse(namespace).unwrap())
+    fn keyspace(namespace: &str) -> Keyspace {
+        Keyspace::new("/ha", &Name::parse(namespace).unwrap())
     }
 
     fn contains(range: &crate::client::KeyRange, key: &[u8]) -> bool {
@@ -304,17 +304,17 @@ mod tests {
 
     #[test]
     fn a_collection_contains_its_own_entries_and_no_others() {
-        let layout = layout("ns");
+        let keyspace = keyspace("ns");
         let mut collections = Vec::new();
         for first in AWKWARD {
             collections.push(Collection::parse(&[first]).unwrap());
             collections.extend(AWKWARD.iter().map(|second| Collection::parse(&[first, second]).unwrap()));
         }
         for collection in &collections {
-            let range = layout.entries(collection, None);
+            let range = keyspace.entries(collection, None);
             for other in &collections {
                 for name in AWKWARD {
-                    let key = layout.entry(&other.key(Name::parse(name).unwrap()));
+                    let key = keyspace.entry(&other.key(Name::parse(name).unwrap()));
                     assert_eq!(
                         contains(&range, &key),
                         collection == other,
@@ -329,29 +329,32 @@ mod tests {
     fn the_entries_of_a_session_share_a_watch() {
         let collection = Collection::parse(&["lock", "l"]).unwrap();
         let key = |name: &str| collection.key(Name::parse(name).unwrap());
-        let layout = layout("n");
-        let watched_range = layout.watched_range(&key("00000000000000a7-1"));
-        assert!(contains(&watched_range, &layout.entry(&key("00000000000000a7-1"))));
-        assert!(contains(&watched_range, &layout.entry(&key("00000000000000a7-22"))));
+        let keyspace = keyspace("n");
+        let watched_range = keyspace.watched_range(&key("00000000000000a7-1"));
+        assert!(contains(&watched_range, &keyspace.entry(&key("00000000000000a7-1"))));
+        assert!(contains(&watched_range, &keyspace.entry(&key("00000000000000a7-22"))));
         for other in ["00000000000000a7", "00000000000000a8-1", "00000000000000a7.1", "7"] {
-            assert!(!contains(&watched_range, &layout.entry(&key(other))), "{other}");
+            assert!(!contains(&watched_range, &keyspace.entry(&key(other))), "{other}");
         }
         for single in ["order-1", "00000000000000a7", "-", "00000000000000ag-1"] {
-            assert_eq!(layout.watched_range(&key(single)), super::KeyRange::one(layout.entry(&key(single))));
+            assert_eq!(
+                keyspace.watched_range(&key(single)),
+                super::KeyRange::one(keyspace.entry(&key(single)))
+            );
         }
     }
 
     #[test]
     fn names_come_back_and_keep_their_order() {
-        let (layout, collection) = (layout("a/b"), Collection::parse(&["c"]).unwrap());
+        let (keyspace, collection) = (keyspace("a/b"), Collection::parse(&["c"]).unwrap());
         let mut names: Vec<&str> = AWKWARD.to_vec();
         names.sort_unstable();
         let keys: Vec<Vec<u8>> =
-            names.iter().map(|name| layout.entry(&collection.key(Name::parse(name).unwrap()))).collect();
+            names.iter().map(|name| keyspace.entry(&collection.key(Name::parse(name).unwrap()))).collect();
         assert!(keys.is_sorted());
         for (name, key) in names.iter().zip(&keys) {
-            assert_eq!(layout.name(&collection, key).unwrap().as_str(), *name);
-            let behind = layout.entries(&collection, Some(&Name::parse(name).unwrap()));
+            assert_eq!(keyspace.name(&collection, key).unwrap().as_str(), *name);
+            let behind = keyspace.entries(&collection, Some(&Name::parse(name).unwrap()));
             let shown = keys.iter().filter(|key| contains(&behind, key)).count();
             assert_eq!(shown, keys.iter().filter(|other| *other > key).count(), "behind {name:?}");
         }
@@ -359,13 +362,13 @@ mod tests {
 
     #[test]
     fn pages_of_segments_show_each_once_and_skip_what_is_below() {
-        let layout = layout("ns");
+        let keyspace = keyspace("ns");
         let mut keys = vec![b"/ha/ns/e/c/stray".to_vec(), b"/ha/ns/e/c/%zz//a".to_vec()];
         for text in AWKWARD {
             for segments in [&["c", text][..], &["c", text, "d"], &["c"], &["cc", text]] {
                 let collection = Collection::parse(segments).unwrap();
                 keys.extend(
-                    ["a", "b/"].map(|name| layout.entry(&collection.key(Name::parse(name).unwrap()))),
+                    ["a", "b/"].map(|name| keyspace.entry(&collection.key(Name::parse(name).unwrap()))),
                 );
             }
         }
@@ -377,11 +380,11 @@ mod tests {
         for (read, limit) in [(1, 9), (3, 9), (7, 2), (1_000, 3), (1_000, 1_000)] {
             let (mut shown, mut page) = (Vec::new(), CollectionPage::below(&["c"], limit).unwrap());
             loop {
-                let range = layout.below(&page);
+                let range = keyspace.below(&page);
                 let rest: Vec<&[u8]> =
                     keys.iter().map(Vec::as_slice).filter(|key| contains(&range, key)).collect();
                 let found = rest.iter().copied().take(read);
-                let (names, next) = layout.segments(&page, found, rest.len() > read);
+                let (names, next) = keyspace.segments(&page, found, rest.len() > read);
                 assert!(names.len() <= limit);
                 shown.extend(names.iter().map(|name| name.as_str().to_owned()));
                 let Some(next) = next else { break };
@@ -394,9 +397,9 @@ mod tests {
 
     #[test]
     fn what_is_no_name_is_none() {
-        let (layout, collection) = (layout("ns"), Collection::parse(&["c"]).unwrap());
+        let (keyspace, collection) = (keyspace("ns"), Collection::parse(&["c"]).unwrap());
         for key in [&b"/ha/ns/e/c//"[..], b"/ha/ns/e/c//\xff", b"/ha/ns/e/d//a"] {
-            assert_eq!(layout.name(&collection, key), None);
+            assert_eq!(keyspace.name(&collection, key), None);
         }
     }
 

@@ -46,7 +46,7 @@
 //
 //   config, error, rollback   options, classes of failures, the known history
 //   client                    members, timeouts, the login, the two transports
-//   keys, batch               the stored layout; transactions that share a request
+//   keys, batch               the stored format; transactions that share a request
 //   inner                     the state that the tasks of a session share
 //   read, txn                 pages; a transaction in the form of etcd
 //   commit, watch             the kit's `CommitProtocol`; the watch dispatcher

@@ -24,7 +24,7 @@ pub(crate) struct Hooks(pub(crate) Arc<SessionInner>);
 #[async_trait]
 impl MoveHooks for Hooks {
     async fn sessions(&self) -> Result<Vec<OpenSession>, Error> {
-        let read = Read { range: self.0.layout.session_records(), ..Read::default() };
+        let read = Read { range: self.0.keyspace.session_records(), ..Read::default() };
         let (_, found) =
             self.0.read(read).await.map_err(|failure| failure.into_error("list the sessions"))?;
         let describe = |record: &Kv| {
@@ -52,7 +52,7 @@ impl StoreSnapshot for Snapshot {
     async fn list(&self, collection: &Collection, page: Page) -> Result<Listing, Error> {
         let Self { session, revision } = self;
         let page = PageRead::new(collection.clone(), page);
-        let Some(read) = page.read(&session.layout) else {
+        let Some(read) = page.read(&session.keyspace) else {
             return Ok(page.nothing(*revision, session.lineage()));
         };
         let (_, found) = session.read(Read { revision: *revision, ..read }).await.map_err(failed)?;

@@ -10,7 +10,7 @@ use ha_core::spi::{
 use crate::client::{Found, Kv, Read, Sort, Step, TxnAnswer, TxnRequest};
 use crate::error::{Failure, FailureKind};
 use crate::inner::SessionInner;
-use crate::keys::{Layout, entry};
+use crate::keys::{Keyspace, entry};
 use crate::rollback::Header;
 
 /// How many keys one request reads to find collections.
@@ -39,12 +39,12 @@ impl SessionInner {
         page: &CollectionPage,
         revision: u64,
     ) -> Result<CollectionNames, Failure> {
-        let range = self.layout.below(page);
+        let range = self.keyspace.below(page);
         let read =
             Read { range, sort: Sort::Name, limit: KEYS_READ, keys_only: true, revision, ..Read::default() };
         let (header, found) = self.read(read).await?;
         let keys = found.kvs.iter().map(|kv| kv.key.as_slice());
-        let (names, next) = self.layout.segments(page, keys, found.more);
+        let (names, next) = self.keyspace.segments(page, keys, found.more);
         let next = next.and_then(|next| Cursor::new(next).ok());
         let revision = if revision == 0 { header.revision } else { revision };
         Ok(CollectionNames::new(names, next, Revision::new(revision), self.lineage()))
@@ -52,7 +52,7 @@ impl SessionInner {
 
     /// Reads a page.
     pub(crate) async fn page(self: &Arc<Self>, page: &PageRead) -> Result<Listing, Failure> {
-        let Some(read) = page.read(&self.layout) else {
+        let Some(read) = page.read(&self.keyspace) else {
             let (header, _) = self.read(Read::revisions(self.record.clone())).await?;
             return Ok(page.nothing(header.revision, self.lineage()));
         };
@@ -68,11 +68,11 @@ impl SessionInner {
         found: Found,
         revision: u64,
     ) -> Result<Listing, Failure> {
-        match page.shown(&self.layout, found, revision, self.lineage()) {
+        match page.shown(&self.keyspace, found, revision, self.lineage()) {
             Shown::Whole(listing) => Ok(listing),
             Shown::Siblings { found, read } => {
                 let (_, siblings) = self.read(read).await?;
-                Ok(page.with_siblings(&self.layout, found, siblings, revision, self.lineage()))
+                Ok(page.with_siblings(&self.keyspace, found, siblings, revision, self.lineage()))
             }
         }
     }
@@ -195,21 +195,21 @@ impl PageRead {
     }
 
     /// The read of the page; `None` if no entry can be on it.
-    pub(crate) fn read(&self, layout: &Layout) -> Option<Read> {
+    pub(crate) fn read(&self, keyspace: &Keyspace) -> Option<Read> {
         if !self.is_possible() {
             return None;
         }
         let range = match self.page.order() {
             Order::Only { name } => {
-                return Some(Read::key(layout.entry(&self.collection.key(name.clone()))));
+                return Some(Read::key(keyspace.entry(&self.collection.key(name.clone()))));
             }
             Order::Name { after } => {
-                let mut range = layout.entries(&self.collection, after.as_ref());
-                let end = self.page.end().map(|end| layout.entry(&self.collection.key(end.clone())));
+                let mut range = keyspace.entries(&self.collection, after.as_ref());
+                let end = self.page.end().map(|end| keyspace.entry(&self.collection.key(end.clone())));
                 range.end = end.filter(|end| range.key < *end).unwrap_or(range.end);
                 range
             }
-            _ => layout.entries(&self.collection, None),
+            _ => keyspace.entries(&self.collection, None),
         };
         let (sort, created_to) = match self.page.order() {
             Order::Name { .. } => (Sort::Name, 0),
@@ -228,7 +228,7 @@ impl PageRead {
     }
 
     /// The listing, from what was read at `revision`.
-    pub(crate) fn shown(&self, layout: &Layout, found: Found, revision: u64, lineage: Lineage) -> Shown {
+    pub(crate) fn shown(&self, keyspace: &Keyspace, found: Found, revision: u64, lineage: Lineage) -> Shown {
         let by_age = !matches!(self.page.order(), Order::Name { .. } | Order::Only { .. });
         let limit = self.page.limit();
         let siblings_of = match found.kvs.get(limit.saturating_sub(1)..=limit) {
@@ -237,7 +237,7 @@ impl PageRead {
         };
         if let Some(created) = siblings_of {
             let read = Read {
-                range: layout.entries(&self.collection, None),
+                range: keyspace.entries(&self.collection, None),
                 created_from: created,
                 created_to: created,
                 revision,
@@ -245,7 +245,7 @@ impl PageRead {
             };
             return Shown::Siblings { found, read };
         }
-        Shown::Whole(self.sorted(layout, found.kvs, found.more, revision, lineage))
+        Shown::Whole(self.sorted(keyspace, found.kvs, found.more, revision, lineage))
     }
 
     /// The listing of a page that no entry can be on.
@@ -256,7 +256,7 @@ impl PageRead {
     /// The listing, once the siblings of the last entry are read too.
     pub(crate) fn with_siblings(
         &self,
-        layout: &Layout,
+        keyspace: &Keyspace,
         found: Found,
         siblings: Found,
         revision: u64,
@@ -265,12 +265,12 @@ impl PageRead {
         let age = siblings.kvs.first().map(|kv| kv.created);
         let mut kvs: Vec<Kv> = found.kvs.into_iter().filter(|kv| Some(kv.created) != age).collect();
         kvs.extend(siblings.kvs);
-        self.sorted(layout, kvs, found.more, revision, lineage)
+        self.sorted(keyspace, kvs, found.more, revision, lineage)
     }
 
     fn sorted(
         &self,
-        layout: &Layout,
+        keyspace: &Keyspace,
         mut kvs: Vec<Kv>,
         more: bool,
         revision: u64,
@@ -285,7 +285,7 @@ impl PageRead {
         let more = more || kvs.len() > self.page.limit();
         kvs.truncate(self.page.limit());
         let entries = kvs.iter().filter_map(|kv| {
-            let name = layout.name(&self.collection, &kv.key)?;
+            let name = keyspace.name(&self.collection, &kv.key)?;
             Some(entry(self.collection.key(name), kv))
         });
         Listing::new(entries.collect(), more, Revision::new(revision), lineage)
@@ -298,26 +298,26 @@ mod tests {
 
     use super::{PageRead, Shown};
     use crate::client::{Found, Kv};
-    use crate::keys::Layout;
+    use crate::keys::Keyspace;
 
-    fn kv(layout: &Layout, collection: &Collection, name: &str, created: u64) -> Kv {
-        let key = layout.entry(&collection.key(Name::parse(name).unwrap()));
+    fn kv(keyspace: &Keyspace, collection: &Collection, name: &str, created: u64) -> Kv {
+        let key = keyspace.entry(&collection.key(Name::parse(name).unwrap()));
         Kv { key, value: "v".into(), created, modified: created, lease: 0 }
     }
 
     fn shown(page: Page, entries: &[(&str, u64)], siblings: &[(&str, u64)]) -> (Vec<String>, bool) {
-        let (layout, collection) =
-            (Layout::new("/ha", &Name::parse("ns").unwrap()), Collection::parse(&["c"]).unwrap());
+        let (keyspace, collection) =
+            (Keyspace::new("/ha", &Name::parse("ns").unwrap()), Collection::parse(&["c"]).unwrap());
         let found = |entries: &[(&str, u64)]| Found {
-            kvs: entries.iter().map(|(name, created)| kv(&layout, &collection, name, *created)).collect(),
+            kvs: entries.iter().map(|(name, created)| kv(&keyspace, &collection, name, *created)).collect(),
             more: false,
         };
         let read = PageRead::new(collection.clone(), page);
-        let listing = match read.shown(&layout, found(entries), 9, Lineage::default()) {
+        let listing = match read.shown(&keyspace, found(entries), 9, Lineage::default()) {
             Shown::Whole(listing) => listing,
             Shown::Siblings { found: first, read: asked } => {
                 assert_eq!((asked.created_from, asked.created_to, asked.revision), (5, 5, 9));
-                read.with_siblings(&layout, first, found(siblings), 9, Lineage::default())
+                read.with_siblings(&keyspace, first, found(siblings), 9, Lineage::default())
             }
         };
         let names = listing.entries().iter().map(|entry| entry.key().name().as_str().to_owned());
@@ -342,11 +342,11 @@ mod tests {
 
     #[test]
     fn nothing_is_older_than_the_first_revision() {
-        let (layout, collection) =
-            (Layout::new("/ha", &Name::parse("ns").unwrap()), Collection::parse(&["c"]).unwrap());
+        let (keyspace, collection) =
+            (Keyspace::new("/ha", &Name::parse("ns").unwrap()), Collection::parse(&["c"]).unwrap());
         let read =
             |revision| PageRead::new(collection.clone(), Page::newest_up_to(Revision::new(revision), 5));
-        assert!(read(0).read(&layout).is_none());
-        assert_eq!(read(7).read(&layout).unwrap().created_to, 7);
+        assert!(read(0).read(&keyspace).is_none());
+        assert_eq!(read(7).read(&keyspace).unwrap().created_to, 7);
     }
 }

@@ -6,7 +6,7 @@ use ha_core::spi::{Collection, Guard, Key, Naming, Operation, Revision, Stamp, T
 use ha_core::{Error, ErrorKind};
 
 use crate::client::{Compare, Found, Is, Kv, Lease, Read, Step, TxnAnswer, TxnRequest};
-use crate::keys::{Detail, Layout, seal, session_text, unseal};
+use crate::keys::{Detail, Keyspace, seal, session_text, unseal};
 use crate::read::PageRead;
 
 /// The longest request of a server with default limits, less room for the envelope.
@@ -73,7 +73,7 @@ impl Plan {
     /// # Errors
     /// `TooLarge` if a server with default limits would refuse it. `Unsupported` for a guard or an
     /// operation that this release does not know.
-    pub(crate) fn new(txn: Txn, operation: String, lease: i64, layout: &Layout) -> Result<Self, Error> {
+    pub(crate) fn new(txn: Txn, operation: String, lease: i64, keyspace: &Keyspace) -> Result<Self, Error> {
         refuse_unknown(&txn)?;
         let evidence = if txn.operations().is_empty() {
             Evidence::None
@@ -84,7 +84,7 @@ impl Plan {
         };
         let reads = txn.reads().iter().map(|read| PageRead::new(read.collection.clone(), read.page.clone()));
         let plan =
-            Self { guards: guards(&txn, layout), reads: reads.collect(), evidence, operation, lease, txn };
+            Self { guards: guards(&txn, keyspace), reads: reads.collect(), evidence, operation, lease, txn };
         plan.check()?;
         Ok(plan)
     }
@@ -147,7 +147,7 @@ impl Plan {
     /// last modified at `epoch`.
     pub(crate) fn request(
         &self,
-        layout: &Layout,
+        keyspace: &Keyspace,
         record: &[u8],
         epoch: u64,
         op_slot: Option<u32>,
@@ -155,16 +155,16 @@ impl Plan {
         let epoch = Compare { key: record.to_vec(), is: Is::ModifiedAt(epoch) };
         let when = std::iter::once(epoch).chain(self.guards.iter().map(|(_, compare)| compare.clone()));
         let mut then: Vec<Step> =
-            self.txn.operations().iter().filter_map(|operation| self.step(operation, layout)).collect();
+            self.txn.operations().iter().filter_map(|operation| self.step(operation, keyspace)).collect();
         let mut otherwise = vec![Step::Read(Read::revisions(record.to_vec()))];
         if self.evidence == Evidence::OpSlot {
             let session = session_text(self.lease);
-            let key = layout.op_slot(&session, op_slot.unwrap_or(0));
+            let key = keyspace.op_slot(&session, op_slot.unwrap_or(0));
             let value = self.operation.clone().into_bytes();
             otherwise.push(Step::Read(Read::key(key.clone())));
             then.push(Step::Put { key, value, lease: Lease::Of(self.lease) });
         }
-        then.extend(self.reads.iter().filter_map(|read| Some(Step::Read(read.read(layout)?))));
+        then.extend(self.reads.iter().filter_map(|read| Some(Step::Read(read.read(keyspace)?))));
         if self.explains() {
             otherwise.extend(self.guard_reads());
         }
@@ -183,8 +183,8 @@ impl Plan {
         keys.into_iter().map(|key| Step::Read(Read::revisions(key.to_vec()))).collect()
     }
 
-    fn step(&self, operation: &Operation, layout: &Layout) -> Option<Step> {
-        let key = layout.entry(operation.key());
+    fn step(&self, operation: &Operation, keyspace: &Keyspace) -> Option<Step> {
+        let key = keyspace.entry(operation.key());
         Some(match operation {
             Operation::Create { value, owned, naming, .. } => Step::Put {
                 key,
@@ -263,14 +263,14 @@ impl Plan {
     }
 
     /// The keys that show whether it was applied.
-    pub(crate) fn mark_keys(&self, layout: &Layout, op_slot: Option<u32>) -> Vec<Vec<u8>> {
+    pub(crate) fn mark_keys(&self, keyspace: &Keyspace, op_slot: Option<u32>) -> Vec<Vec<u8>> {
         if let Some(op_slot) = op_slot {
-            return vec![layout.op_slot(&session_text(self.lease), op_slot)];
+            return vec![keyspace.op_slot(&session_text(self.lease), op_slot)];
         }
         let creation = self.txn.operations().iter().find(|each| matches!(each, Operation::Create { .. }));
         match creation {
-            Some(creation) => vec![layout.entry(creation.key())],
-            None => self.txn.operations().iter().map(|each| layout.entry(each.key())).collect(),
+            Some(creation) => vec![keyspace.entry(creation.key())],
+            None => self.txn.operations().iter().map(|each| keyspace.entry(each.key())).collect(),
         }
     }
 
@@ -344,10 +344,10 @@ fn refuse_unknown(txn: &Txn) -> Result<(), Error> {
 
 /// The conditions of the guards and the operations. An entry gets one if possible, because the
 /// server limits their number.
-fn guards(txn: &Txn, layout: &Layout) -> Vec<(Key, Compare)> {
+fn guards(txn: &Txn, keyspace: &Keyspace) -> Vec<(Key, Compare)> {
     let mut guards: BTreeMap<Compare, Key> = BTreeMap::new();
     let mut add = |key: &Key, is: Is| {
-        guards.insert(Compare { key: layout.entry(key), is }, key.clone());
+        guards.insert(Compare { key: keyspace.entry(key), is }, key.clone());
     };
     let unchanged = |stamp: &Stamp| Is::ModifiedAt(stamp.modified().as_u64());
     // An unmodified entry is still the same incarnation, so one condition serves both guards.

@@ -79,7 +79,7 @@ impl SessionInner {
     async fn check_witnesses(&self) -> Result<Option<u64>, Error> {
         let failed = |failure: Failure| failure.into_error(OPERATION);
         let keys = |range| Step::Read(Read { range, keys_only: true, ..Read::default() });
-        let then = vec![keys(self.layout.session_records()), keys(self.layout.witnesses())];
+        let then = vec![keys(self.keyspace.session_records()), keys(self.keyspace.witnesses())];
         let request = TxnRequest { when: Vec::new(), then, otherwise: Vec::new() };
         let answer = self.client.txn(request).await.map_err(failed)?;
         let [sessions, witnesses] = &answer.found[..] else {

@@ -1,4 +1,4 @@
-//! The stored layout: how keys, revisions, sessions and processes are written in the file.
+//! The stored format: how keys, revisions, sessions and processes are written in the file.
 //!
 //! An entry is found by its *place* (namespace and collection) and its name. Both are compared byte
 //! by byte. A place is the namespace and then each segment, each as one length byte and its UTF-8.

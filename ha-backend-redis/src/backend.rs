@@ -24,7 +24,7 @@ use crate::commit::RedisSession;
 use crate::config::{Acks, Address, RedisConfig, Site};
 use crate::connection::LOOK_UP_MAX;
 use crate::error::{Failure, FailureKind};
-use crate::keys::Layout;
+use crate::keys::Keyspace;
 use crate::mailbox::{Watch, read_mailbox};
 use crate::read;
 use crate::rollback::History;
@@ -77,11 +77,11 @@ impl RedisBackend {
         namespace: &Name,
         runtime: Arc<dyn Runtime>,
     ) -> Result<Option<String>, Error> {
-        let layout = Layout::new(&self.config.prefix, namespace);
+        let keyspace = Keyspace::new(&self.config.prefix, namespace);
         let topology = self.namespace_state(namespace).topology;
         let client = Client::new(
             Arc::clone(&self.config),
-            layout,
+            keyspace,
             runtime,
             self.resolver.clone(),
             Arc::clone(&topology),
@@ -92,8 +92,8 @@ impl RedisBackend {
 
     fn namespace_state(&self, namespace: &Name) -> Namespace {
         let begin = || {
-            let layout = Layout::new(&self.config.prefix, namespace);
-            let topology = Arc::new(Topology::new(&self.config, layout.state()));
+            let keyspace = Keyspace::new(&self.config.prefix, namespace);
+            let topology = Arc::new(Topology::new(&self.config, keyspace.state()));
             Namespace { history: Arc::default(), topology }
         };
         lock(&self.namespaces).entry(namespace.clone()).or_insert_with(begin).clone()
@@ -260,10 +260,10 @@ async fn open(
     let since = resolver.mark();
     let mut backoff = Backoff::urgent();
     loop {
-        let layout = Layout::new(&config.prefix, &request.namespace);
+        let keyspace = Keyspace::new(&config.prefix, &request.namespace);
         let runtime = Arc::clone(&request.runtime);
         let client =
-            Client::new(Arc::clone(config), layout, runtime, resolver.clone(), Arc::clone(&topology))?;
+            Client::new(Arc::clone(config), keyspace, runtime, resolver.clone(), Arc::clone(&topology))?;
         // Each attempt has its own id, so it cannot be confused with an earlier one. An abandoned
         // session owns nothing, and ends by its ttl.
         let session = SessionInner::new(client, Arc::clone(&history), id(&request)?, request.ttl);

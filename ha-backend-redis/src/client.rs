@@ -19,7 +19,7 @@ use crate::connection::{Connection, Dialer, command};
 use crate::error::{Failure, FailureKind};
 use crate::identity::{NameCheck, Reached};
 use crate::info::ServerInfo;
-use crate::keys::Layout;
+use crate::keys::Keyspace;
 use crate::login::Credentials;
 use crate::rights;
 use crate::scripts::answer::{Answer, Status};
@@ -37,7 +37,7 @@ const STARTING_KEPT: Duration = Duration::from_secs(5);
 #[derive(Debug)]
 pub(crate) struct Client {
     pub(crate) dialer: Dialer,
-    pub(crate) layout: Layout,
+    pub(crate) keyspace: Keyspace,
     topology: Arc<Topology>,
     /// A connection to a server that is still loading its data, and until when it is kept.
     starting: Mutex<Option<(Arc<Connection>, Instant)>>,
@@ -72,7 +72,7 @@ impl Client {
     /// Refuses what cannot be used for TLS. Connects to nothing.
     pub(crate) fn new(
         config: Arc<RedisConfig>,
-        layout: Layout,
+        keyspace: Keyspace,
         runtime: Arc<dyn Runtime>,
         resolver: Resolver,
         topology: Arc<Topology>,
@@ -80,7 +80,7 @@ impl Client {
         config.tls.as_ref().map(RedisTls::load).transpose()?;
         Ok(Self {
             dialer: Dialer { config, runtime, resolver },
-            layout,
+            keyspace,
             topology,
             starting: Mutex::default(),
             is_unconfirmed: AtomicBool::new(false),
@@ -212,7 +212,7 @@ impl Client {
         // A user who may not load scripts learns it now, and not after the server's next restart.
         let may_load = connection.send(command(TRIAL));
         let allowed =
-            (!self.has_rights.load(Ordering::Relaxed)).then(|| rights::check(connection, &self.layout));
+            (!self.has_rights.load(Ordering::Relaxed)).then(|| rights::check(connection, &self.keyspace));
         if let Some(logged_in) = logged_in {
             logged_in.await?;
         }
@@ -308,7 +308,7 @@ impl Client {
         if channel.info.limits_scripts {
             return Ok(());
         }
-        self.send(channel, &[b"HDEL", self.layout.state().as_bytes(), b"-"], limit).await.map(drop)
+        self.send(channel, &[b"HDEL", self.keyspace.state().as_bytes(), b"-"], limit).await.map(drop)
     }
 
     /// Sends a command that is no script, and waits for its answer.
@@ -366,7 +366,7 @@ impl Client {
         limit: Duration,
     ) -> Result<Answer, Failure> {
         let known = Known { checked: channel.checked.load(Ordering::Relaxed), ..known };
-        let command = call.command(&self.layout, &self.dialer.config, known);
+        let command = call.command(&self.keyspace, &self.dialer.config, known);
         let loads_before = lock(&channel.loads)[call.script().index()];
         let answer = self.answered(channel, command, limit).await.inspect_err(|failure| {
             if failure.lacks_script() {

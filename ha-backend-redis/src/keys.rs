@@ -1,4 +1,4 @@
-//! The layout of a namespace on the server.
+//! The keys of a namespace on the server.
 //!
 //! All keys have one hash tag. None has a time to live, so a policy that evicts expiring keys
 //! cannot touch them. Every script declares the first four. For the namespace `st2` below the
@@ -62,13 +62,13 @@ const PARTS: [&str; 4] = ["state", "deadlines", "index", "mailboxes"];
 
 /// The keys of a namespace, in the order in which scripts know them.
 #[derive(Clone, Debug)]
-pub(crate) struct Layout {
+pub(crate) struct Keyspace {
     keys: [String; PARTS.len()],
     /// What all keys begin with.
     start: String,
 }
 
-impl Layout {
+impl Keyspace {
     /// The keys of `namespace` below `prefix`.
     pub(crate) fn new(prefix: &str, namespace: &Name) -> Self {
         let start = format!("{prefix}:{{{}}}:", escape(namespace.as_str()));
@@ -186,7 +186,7 @@ fn escape(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{Layout, digits, entry, place, place_bytes};
+    use super::{Keyspace, digits, entry, place, place_bytes};
     use ha_core::spi::{Collection, Name};
 
     fn collection(segments: &[&str]) -> Collection {
@@ -195,11 +195,11 @@ mod tests {
 
     #[test]
     fn all_keys_of_a_namespace_have_one_hash_tag_with_any_name() {
-        let layout = Layout::new("ha", &Name::parse("a}{b%ä").unwrap());
-        for key in layout.keys() {
+        let keyspace = Keyspace::new("ha", &Name::parse("a}{b%ä").unwrap());
+        for key in keyspace.keys() {
             assert!(key.starts_with("ha:{a%7d%7bb%25%c3%a4}:"), "{key}");
         }
-        assert_eq!(layout.stream("m"), "ha:{a%7d%7bb%25%c3%a4}:to:m");
+        assert_eq!(keyspace.stream("m"), "ha:{a%7d%7bb%25%c3%a4}:to:m");
     }
 
     #[test]

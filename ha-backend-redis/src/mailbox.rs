@@ -147,7 +147,7 @@ impl Reader {
 
     async fn read(&self, channel: &Channel, position: Position) -> Result<Vec<Record>, Failure> {
         let client = &self.session.client;
-        let stream = client.layout.stream(&keys::mailbox(self.session.id(), position.serial));
+        let stream = client.keyspace.stream(&keys::mailbox(self.session.id(), position.serial));
         let wait = MAILBOX_WAIT.as_millis().to_string();
         let after = format!("{RECORD_ID}{}", position.read);
         let parts =

@@ -3,16 +3,16 @@
 
 use crate::connection::{Connection, command};
 use crate::error::{Failure, FailureKind};
-use crate::keys::Layout;
+use crate::keys::Keyspace;
 
 /// Queues the commands now.
 pub(crate) fn check(
     connection: &Connection,
-    layout: &Layout,
+    keyspace: &Keyspace,
 ) -> impl Future<Output = Result<(), Failure>> + Send + use<> {
-    let stream = layout.stream("-");
+    let stream = keyspace.stream("-");
     let [state, deadlines, index, stream] =
-        [layout.state(), layout.deadlines(), layout.index(), &stream].map(str::as_bytes);
+        [keyspace.state(), keyspace.deadlines(), keyspace.index(), &stream].map(str::as_bytes);
     // These commands change nothing.
     let commands = [
         vec![&b"HGET"[..], state, b"-"],

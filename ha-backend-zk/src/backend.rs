@@ -23,7 +23,7 @@ use crate::client::{Connection, CreateMode, Queue, Settings, Stat};
 use crate::config::ZkConfig;
 use crate::ensemble::{self, Answers, ask_all, inspect_servers};
 use crate::error::{Failure, FailureKind};
-use crate::keys::{Layout, session_text};
+use crate::keys::{Schema, session_text};
 use crate::moving::Hooks;
 use crate::read::page::PageRead;
 use crate::rollback::RollbackDetector;
@@ -155,8 +155,8 @@ impl ZkBackend {
         give_up: Instant,
     ) -> Result<Opened, OpenError> {
         let runtime = &*request.runtime;
-        let layout = Layout::new(&self.config.chroot, &request.namespace);
-        let history = layout.history(&request.node);
+        let schema = Schema::new(&self.config.chroot, &request.namespace);
+        let history = schema.history(&request.node);
         let baseline = self.rollback.version(&history);
         let wanted = whole_millis(request.ttl.unwrap_or(OBSERVER_TTL));
         let began = runtime.now();
@@ -166,14 +166,14 @@ impl ZkBackend {
         let ttl = request.ttl.map(|_| granted);
         self.check_grant(wanted, ttl)?;
         let id = SessionId::parse(&session_text(connection.session()))?;
-        let marker = layout.marker(id.as_str());
+        let marker = schema.marker(id.as_str());
         let record = session_record(&request.node, granted);
         let preparing = async {
             let proving = async {
                 let Some(ttl) = ttl else { return Ok::<_, Failure>(None) };
                 let proof =
-                    Box::pin(first_proof(runtime, &connection, &layout, (&marker, &record), &history));
-                let parent = layout.histories();
+                    Box::pin(first_proof(runtime, &connection, &schema, (&marker, &record), &history));
+                let parent = schema.histories();
                 let (proof, parent) = tokio::join!(biased; proof, connection.get(&parent));
                 let sweeps =
                     |written| Sweeps::new(self.config.forget_after.max(ttl), parent.ok().flatten(), written);
@@ -203,7 +203,7 @@ impl ZkBackend {
             deadline: proven + granted,
             connection,
             accepts_any_release: self.config.accepts_any_release,
-            layout,
+            schema,
             history: History::new(history, baseline),
             sweeps,
             record,
@@ -389,7 +389,7 @@ fn whole_millis(ttl: Duration) -> Duration {
 async fn first_proof(
     runtime: &dyn Runtime,
     connection: &Connection,
-    layout: &Layout,
+    schema: &Schema,
     (marker, record): (&str, &[u8]),
     history: &str,
 ) -> Result<(Instant, Stat), Failure> {
@@ -399,7 +399,7 @@ async fn first_proof(
     let own = [(history, &b""[..], CreateMode::Persistent), (marker, record, CreateMode::Ephemeral)];
     let (sent, written) = match tokio::join!(biased; connection.create_missing(&own), Box::pin(prove())) {
         (Err(failure), _) if failure.kind == FailureKind::NoNode => {
-            let skeleton = layout.skeleton();
+            let skeleton = schema.skeleton();
             let ancestors = skeleton.iter().map(|path| (&**path, &b""[..], CreateMode::Persistent));
             let nodes = Vec::from_iter(ancestors.chain(own));
             connection.create_missing(&nodes).await?;

@@ -87,10 +87,10 @@ impl CommitProtocol for SessionInner {
     async fn plan(self: &Arc<Self>, txn: Txn) -> Result<Commit, Error> {
         self.rollback.admit_grants(&txn, self.context.now())?;
         let operation = self.next_operation();
-        let plan = Plan::new(txn, operation.clone(), self.number, &self.layout)?;
+        let plan = Plan::new(txn, operation.clone(), self.number, &self.schema)?;
         let reservation = self.reserve(plan.owned_bytes, COMMIT).await?;
         let op_slot = self.take_op_slot().await?;
-        let path = self.layout.op_slot(self.context.id().as_str(), op_slot.number());
+        let path = self.schema.op_slot(self.context.id().as_str(), op_slot.number());
         let own_mark = Arc::new(Mark { op_slot: Arc::new(op_slot), path, operation });
         let sent_mark = Arc::clone(&own_mark);
         Ok(Commit { plan, reservation, own_mark, sent_mark, give_up: self.context.give_up_at() })
@@ -190,7 +190,7 @@ impl SessionInner {
         // Most queues are empty. The transaction then counts the entries, and nothing is listed.
         // That gives 1.6 times as many uncontended locks a second, and 1.5 times with 64 mutexes at
         // once (loopback, test profile).
-        let entered = commit.plan.entered(&self.layout).filter(|it| !self.children_cache.has(&it.queue));
+        let entered = commit.plan.entered(&self.schema).filter(|it| !self.children_cache.has(&it.queue));
         let counted = entered.as_ref().map(|entered| &*entered.queue);
         let Replies { results, mut reads } = tokio::select! {
             biased;
@@ -249,14 +249,14 @@ impl SessionInner {
         let mut unlisted = Vec::new();
         for (at, read) in plan.txn().reads().iter().enumerate() {
             match read.page.order() {
-                Order::Only { name } => entries.push(self.layout.entry(&read.collection.key(name.clone()))),
+                Order::Only { name } => entries.push(self.schema.entry(&read.collection.key(name.clone()))),
                 _ if counted.is_some() => {}
                 Order::Name { .. }
-                    if self.indexes.get(&self.layout.collection(&read.collection)).is_some() =>
+                    if self.indexes.get(&self.schema.collection(&read.collection)).is_some() =>
                 {
                     unlisted.push(at)
                 }
-                _ => collections.push(self.layout.collection(&read.collection)),
+                _ => collections.push(self.schema.collection(&read.collection)),
             }
         }
         let request = || plan.request(&self.marker, version_of(epoch), counted, own_mark.step());
@@ -316,9 +316,9 @@ impl SessionInner {
 
     /// Creates the collection of `key` and its ancestors. Any of them may have been removed.
     async fn create_collection(&self, connection: &Connection, key: &Key) -> Result<(), Failure> {
-        let collection = self.layout.collection(key.collection());
+        let collection = self.schema.collection(key.collection());
         self.collections.remove(&collection);
-        let skeleton = self.layout.skeleton();
+        let skeleton = self.schema.skeleton();
         let mut nodes: Vec<_> =
             skeleton.iter().map(|path| (&**path, &b""[..], CreateMode::Persistent)).collect();
         nodes.push((&collection, b"", CreateMode::Container));
@@ -367,7 +367,7 @@ impl SessionInner {
     ) -> Option<Listing> {
         let [node] = children?.names.as_slice() else { return None };
         let own = plan.own_creation(page.collection(), &keys::name(node)?, revision)?;
-        self.children_cache.remove(&self.layout.collection(page.collection()));
+        self.children_cache.remove(&self.schema.collection(page.collection()));
         page.holds(&own).then(|| Listing::new(vec![own], false, Revision::new(revision), self.lineage()))
     }
 }

@@ -16,7 +16,7 @@ impl SessionInner {
                 node => Ok::<_, Failure>(node?.and_then(|node| parse(&node.data, field))),
             }
         };
-        let paths = self.layout.skeleton();
+        let paths = self.schema.skeleton();
         let asked: Vec<_> =
             paths.iter().map(|path| number(format!("{path}/zookeeper_limits"), "byteHardLimit=")).collect();
         for (path, limit) in paths.iter().zip(pipeline(asked).await) {

@@ -15,7 +15,7 @@ impl SessionInner {
             return Ok(None);
         }
         let connection = &self.verified().await?;
-        let collections = self.layout.collections();
+        let collections = self.schema.collections();
         let root = collections.trim_end_matches("/e");
         let paths = [root, &collections, &format!("{collections}/_ha"), &format!("{collections}/_ha/format")]
             .map(str::to_owned);

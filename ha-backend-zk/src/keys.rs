@@ -1,4 +1,4 @@
-//! The stored layout: paths, the header of a value, and the detail of a stamp.
+//! The stored format: paths, the header of a value, and the detail of a stamp.
 //!
 //! ```text
 //! <chroot>/<namespace>/s/<session>                     the marker of a session, ephemeral
@@ -27,11 +27,11 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'_').remove(b'-');
 
 /// The paths of one namespace.
 #[derive(Clone, Debug)]
-pub(crate) struct Layout {
+pub(crate) struct Schema {
     root: String,
 }
 
-impl Layout {
+impl Schema {
     /// The paths of `namespace` below `chroot`, which is empty or begins with a slash.
     pub(crate) fn new(chroot: &str, namespace: &Name) -> Self {
         Self { root: format!("{chroot}/{}", utf8_percent_encode(namespace.as_str(), ESCAPED)) }

@@ -43,7 +43,7 @@
 //! | `kerberos` | `auth=kerberos` on that transport; its build needs GSSAPI and libclang |
 //!
 //! [`docs/stores/zookeeper.md`](ha_core::manual) compares the transports. It also lists the
-//! settings, the stored layout,
+//! settings, the stored format,
 //! and the defects of servers that the backend works around.
 
 // The layers, from the bottom. A module imports only from the lines above its own:

@@ -26,7 +26,7 @@ impl MoveHooks for Hooks {
     }
 
     async fn creations(&self, collection: &Collection) -> Result<Option<Arc<dyn Creations>>, Error> {
-        let path = self.0.layout.collection(collection);
+        let path = self.0.schema.collection(collection);
         let watch = || async { self.0.verified().await?.watch_tree(&path).await };
         let watcher = self.0.retry_read(FOLLOW, watch).await?;
         let unread = Mutex::new(Unread { watcher, names: BTreeSet::new() });
@@ -42,12 +42,12 @@ impl MoveHooks for Hooks {
 impl Hooks {
     async fn read_markers(&self) -> Result<Vec<OpenSession>, Failure> {
         let session = &self.0;
-        let parent = self.0.layout.markers();
+        let parent = self.0.schema.markers();
         let connection = session.verified().await?;
         let ids =
             session.fresh(&connection, false, connection.children(&parent)).await?.unwrap_or_default().names;
         let markers =
-            read_nodes(&connection, ids.iter().map(|id| session.layout.marker(id)).collect()).await?;
+            read_nodes(&connection, ids.iter().map(|id| session.schema.marker(id)).collect()).await?;
         connection.confirm()?;
         let open = ids.iter().zip(markers).filter_map(|(id, marker)| {
             Some(OpenSession::new(SessionId::parse(id).ok()?, node_of_session_record(&marker?.data)))

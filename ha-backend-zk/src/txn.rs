@@ -14,7 +14,7 @@ use ha_core::{Error, ErrorKind};
 
 use crate::client::{CreateMode, Stat, Step};
 use crate::error::{Failure, FailureKind, MultiFailure};
-use crate::keys::{self, Detail, Layout, session_text};
+use crate::keys::{self, Detail, Schema, session_text};
 
 /// The longest request that a server takes by default, less room for the envelope. A server hangs
 /// up on a longer one.
@@ -72,7 +72,7 @@ impl Plan {
     /// # Errors
     /// `TooLarge` if a server with the default limits would not take it. `Unsupported` for a guard
     /// or an operation that this release does not know.
-    pub(crate) fn new(txn: Txn, operation: String, session: i64, layout: &Layout) -> Result<Self, Error> {
+    pub(crate) fn new(txn: Txn, operation: String, session: i64, schema: &Schema) -> Result<Self, Error> {
         let mut plan = Self {
             operation,
             session,
@@ -84,9 +84,9 @@ impl Plan {
             txn,
         };
         let txn = plan.txn.clone();
-        plan.add_guards(&txn, layout)?;
+        plan.add_guards(&txn, schema)?;
         for (number, operation) in txn.operations().iter().enumerate() {
-            plan.add_operation(number, operation, layout)?;
+            plan.add_operation(number, operation, schema)?;
         }
         let bytes: usize = plan.steps.iter().map(|(_, step)| step.bytes()).sum();
         if bytes > REQUEST_BYTES_MAX {
@@ -97,7 +97,7 @@ impl Plan {
         Ok(plan)
     }
 
-    fn add_guards(&mut self, txn: &Txn, layout: &Layout) -> Result<(), Error> {
+    fn add_guards(&mut self, txn: &Txn, schema: &Schema) -> Result<(), Error> {
         // A creation checks the absence anyway. A further check would create the node twice.
         let created: BTreeSet<&Key> = txn
             .operations()
@@ -110,8 +110,8 @@ impl Plan {
             match guard {
                 Guard::Absent(key) if created.contains(key) || !absent.insert(key) => {}
                 Guard::Absent(key) => {
-                    let path = layout.entry(key);
-                    self.collections.insert(layout.collection(key.collection()));
+                    let path = schema.entry(key);
+                    self.collections.insert(schema.collection(key.collection()));
                     // ZooKeeper has no other check of an absence. A reader never sees the node,
                     // since both steps happen at one instant.
                     let create =
@@ -119,15 +119,15 @@ impl Plan {
                     self.add(key, create);
                     self.add(key, Step::Delete { path });
                 }
-                Guard::Present(key) => self.add(key, check(layout.entry(key), None)),
+                Guard::Present(key) => self.add(key, check(schema.entry(key), None)),
                 Guard::Unchanged(stamp) => {
                     let detail = Detail::of(stamp);
-                    self.add(stamp.key(), check(layout.entry(stamp.key()), Some(detail.version)));
-                    self.add_companion(stamp.key(), &detail, layout);
+                    self.add(stamp.key(), check(schema.entry(stamp.key()), Some(detail.version)));
+                    self.add_companion(stamp.key(), &detail, schema);
                 }
                 Guard::Held(stamp) => {
-                    self.add(stamp.key(), check(layout.entry(stamp.key()), None));
-                    self.add_companion(stamp.key(), &Detail::of(stamp), layout);
+                    self.add(stamp.key(), check(schema.entry(stamp.key()), None));
+                    self.add_companion(stamp.key(), &Detail::of(stamp), schema);
                 }
                 _ => return Err(unknown()),
             }
@@ -135,7 +135,7 @@ impl Plan {
         Ok(())
     }
 
-    fn add_operation(&mut self, number: usize, operation: &Operation, layout: &Layout) -> Result<(), Error> {
+    fn add_operation(&mut self, number: usize, operation: &Operation, schema: &Schema) -> Result<(), Error> {
         let detail = match operation {
             Operation::Create { key, value, owned, naming } => {
                 let mode = if *owned { CreateMode::Ephemeral } else { CreateMode::Persistent };
@@ -144,31 +144,31 @@ impl Plan {
                     _ => format!("{}.{number}", self.operation),
                 };
                 let data = keys::seal(&companion, value);
-                self.collections.insert(layout.collection(key.collection()));
-                let path = layout.entry(key);
-                self.owned_bytes += if *owned { owned_bytes(&path, &companion, layout) } else { 0 };
+                self.collections.insert(schema.collection(key.collection()));
+                let path = schema.entry(key);
+                self.owned_bytes += if *owned { owned_bytes(&path, &companion, schema) } else { 0 };
                 self.add(key, Step::Create { path, data, mode });
                 if !companion.is_empty() {
-                    let path = layout.companion(&companion);
+                    let path = schema.companion(&companion);
                     self.add(key, Step::Create { path, data: Vec::new(), mode });
                 }
                 Some(Detail { version: 0, owner: if *owned { self.session } else { 0 }, companion })
             }
             Operation::Update { stamp, value } => {
                 let detail = Detail::of(stamp);
-                self.add_companion(stamp.key(), &detail, layout);
+                self.add_companion(stamp.key(), &detail, schema);
                 let data = keys::seal(&detail.companion, value);
-                let path = layout.entry(stamp.key());
+                let path = schema.entry(stamp.key());
                 self.add(stamp.key(), Step::Set { path, data, version: Some(detail.version) });
                 Some(detail)
             }
             Operation::Delete { stamp } => {
                 let Detail { companion, owner, .. } = Detail::of(stamp);
-                let path = layout.entry(stamp.key());
+                let path = schema.entry(stamp.key());
                 let is_own = owner == self.session;
-                self.released_bytes += if is_own { owned_bytes(&path, &companion, layout) } else { 0 };
+                self.released_bytes += if is_own { owned_bytes(&path, &companion, schema) } else { 0 };
                 if !companion.is_empty() {
-                    self.add(stamp.key(), Step::Delete { path: layout.companion(&companion) });
+                    self.add(stamp.key(), Step::Delete { path: schema.companion(&companion) });
                 }
                 self.add(stamp.key(), Step::Delete { path });
                 None
@@ -180,9 +180,9 @@ impl Plan {
     }
 
     /// Checks the companion, which exists exactly as long as its incarnation.
-    fn add_companion(&mut self, key: &Key, detail: &Detail, layout: &Layout) {
+    fn add_companion(&mut self, key: &Key, detail: &Detail, schema: &Schema) {
         if !detail.companion.is_empty() {
-            self.add(key, check(layout.companion(&detail.companion), None));
+            self.add(key, check(schema.companion(&detail.companion), None));
         }
     }
 
@@ -198,13 +198,13 @@ impl Plan {
     }
 
     /// The queue that the transaction enters, if it reads back nothing but that queue.
-    pub(crate) fn entered(&self, layout: &Layout) -> Option<Entered> {
+    pub(crate) fn entered(&self, schema: &Schema) -> Option<Entered> {
         let [read] = self.txn.reads() else { return None };
         let is_own_entry = |operation: &&Operation| {
             matches!(operation, Operation::Create { owned: true, naming: Naming::Unique, .. })
                 && operation.key().collection() == &read.collection
         };
-        let path = layout.entry(self.txn.operations().iter().find(is_own_entry)?.key());
+        let path = schema.entry(self.txn.operations().iter().find(is_own_entry)?.key());
         if matches!(read.page.order(), Order::Only { .. }) {
             return None;
         }
@@ -310,8 +310,8 @@ pub(crate) fn bytes_of(path: &str) -> usize {
 }
 
 /// How many bytes an entry and its companion add to what a session owns.
-fn owned_bytes(path: &str, companion: &str, layout: &Layout) -> usize {
-    let beside = if companion.is_empty() { 0 } else { bytes_of(&layout.companion(companion)) };
+fn owned_bytes(path: &str, companion: &str, schema: &Schema) -> usize {
+    let beside = if companion.is_empty() { 0 } else { bytes_of(&schema.companion(companion)) };
     bytes_of(path) + beside
 }
 

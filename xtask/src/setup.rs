@@ -299,7 +299,7 @@ const ONLY_IN_FULL: &[Tool] = &[
         package: "postgresql=18",
         libraries: &[],
         releases: &[],
-        // The tests expect Debian's folder layout.
+        // The tests expect Debian's folder structure.
         program: Program::Conda { prefix: "usr/lib/postgresql/18", file: "bin/postgres" },
         version: &["--version"],
     },

@@ -4,14 +4,14 @@ use ha_core::spi::{Collection, Key, Name, Naming, Page, Revision, Stamp, Txn};
 
 use super::{Decided, Evidence, Plan};
 use crate::client::{Found, Is, Kv, Lease, Step, TxnAnswer};
-use crate::keys::{Detail, Layout, seal};
+use crate::keys::{Detail, Keyspace, seal};
 use crate::rollback::Header;
 
 const LEASE: i64 = 7;
 const RECORD: &[u8] = b"/ha/ns/s/7";
 
-fn layout() -> Layout {
-    Layout::new("/ha", &Name::parse("ns").unwrap())
+fn keyspace() -> Keyspace {
+    Keyspace::new("/ha", &Name::parse("ns").unwrap())
 }
 
 fn key(name: &str) -> Key {
@@ -23,7 +23,7 @@ fn stamp(name: &str, naming: Naming, lease: i64) -> Stamp {
 }
 
 fn plan(txn: Txn) -> Plan {
-    Plan::new(txn, "op".into(), LEASE, &layout()).unwrap()
+    Plan::new(txn, "op".into(), LEASE, &keyspace()).unwrap()
 }
 
 fn kv(key: &[u8], created: u64, modified: u64, value: Vec<u8>) -> Kv {
@@ -66,7 +66,7 @@ fn only_own_entries_with_unique_names_need_no_slot() {
 fn every_request_is_guarded_by_the_record_and_by_one_condition_for_each_entry() {
     let stamp = stamp("a", Naming::Reusable, 0);
     let txn = Txn::new().held(stamp.clone()).unchanged(stamp.clone()).update(stamp, "new").absent(key("b"));
-    let request = plan(txn).request(&layout(), RECORD, 10, Some(2));
+    let request = plan(txn).request(&keyspace(), RECORD, 10, Some(2));
     let conditions: Vec<Is> = request.when.iter().map(|compare| compare.is).collect();
     assert_eq!(request.when[0].key, RECORD);
     assert_eq!(conditions[0], Is::ModifiedAt(10));
@@ -79,14 +79,14 @@ fn every_request_is_guarded_by_the_record_and_by_one_condition_for_each_entry() 
 fn an_entry_that_has_to_be_in_two_states_is_in_neither() {
     let (one, other) = (stamp("a", Naming::Reusable, 0), stamp("a", Naming::Unique, 0));
     let txn = Txn::new().held(one.clone()).unchanged(other).delete(one);
-    let request = plan(txn).request(&layout(), RECORD, 10, Some(2));
+    let request = plan(txn).request(&keyspace(), RECORD, 10, Some(2));
     assert_eq!(request.when.len(), 3, "both conditions are asked for, beside the record");
 }
 
 #[test]
 fn an_update_keeps_the_lease_of_the_entry_and_a_slot_has_our_own() {
     let request = plan(Txn::new().update(stamp("a", Naming::Reusable, 99), "new")).request(
-        &layout(),
+        &keyspace(),
         RECORD,
         10,
         Some(2),
@@ -106,7 +106,7 @@ fn an_update_keeps_the_lease_of_the_entry_and_a_slot_has_our_own() {
 fn a_lease_that_is_known_is_not_looked_for() {
     for (of, is_named) in [(0, Lease::None), (LEASE, Lease::Of(LEASE))] {
         let plan = plan(Txn::new().update(stamp("a", Naming::Reusable, of), "new"));
-        let request = plan.request(&layout(), RECORD, 10, Some(2));
+        let request = plan.request(&keyspace(), RECORD, 10, Some(2));
         let Step::Put { lease, .. } = &request.then[0] else { panic!("{:?}", request.then) };
         assert_eq!(*lease, is_named);
     }
@@ -115,7 +115,7 @@ fn a_lease_that_is_known_is_not_looked_for() {
 #[test]
 fn a_refusal_names_the_keys_whose_conditions_failed() {
     let plan = plan(Txn::new().absent(key("a")).present(key("b")).held(stamp("c", Naming::Unique, 1)));
-    let at = |name: &str| layout().entry(&key(name));
+    let at = |name: &str| keyspace().entry(&key(name));
     let record = kv(RECORD, 1, 10, Vec::new());
     let Decided::Refused(keys) =
         refusal(&plan, vec![record, kv(&at("a"), 5, 5, Vec::new()), kv(&at("c"), 3, 9, Vec::new())])
@@ -128,11 +128,11 @@ fn a_refusal_names_the_keys_whose_conditions_failed() {
 #[test]
 fn what_is_in_the_way_of_many_conditions_is_asked_for_separately() {
     let plan = plan((0..20).fold(Txn::new(), |txn, at| txn.absent(key(&at.to_string()))));
-    assert_eq!(plan.request(&layout(), RECORD, 10, None).otherwise.len(), 1, "the record is looked at");
+    assert_eq!(plan.request(&keyspace(), RECORD, 10, None).otherwise.len(), 1, "the record is looked at");
     assert!(matches!(refusal(&plan, vec![kv(RECORD, 1, 10, Vec::new())]), Decided::Unexplained));
     assert!(matches!(refusal(&plan, vec![kv(RECORD, 1, 12, Vec::new())]), Decided::Fenced(12)));
     assert_eq!(plan.guard_reads().len(), 20);
-    let seven = kv(&layout().entry(&key("7")), 5, 5, Vec::new());
+    let seven = kv(&keyspace().entry(&key("7")), 5, 5, Vec::new());
     assert_eq!(plan.contradicted(&[Found::default(), found(vec![seven])]), [key("7")]);
 }
 
@@ -175,7 +175,7 @@ fn a_slot_shows_whether_it_was_done_and_when() {
 #[test]
 fn a_refusal_of_a_second_copy_is_the_success_of_the_first_one() {
     let update = plan(Txn::new().update(stamp("a", Naming::Reusable, 0), ""));
-    let changed = kv(&layout().entry(&key("a")), 3, 9, seal(Naming::Reusable, "op", b""));
+    let changed = kv(&keyspace().entry(&key("a")), 3, 9, seal(Naming::Reusable, "op", b""));
     for (op_slot, done) in [("op", true), ("an earlier one", false)] {
         let op_slot = kv(b"slot", 2, 9, op_slot.as_bytes().to_vec());
         let decided = refusal(&update, vec![kv(RECORD, 1, 10, Vec::new()), op_slot, changed.clone()]);
@@ -189,8 +189,8 @@ fn a_creation_shows_in_its_value_also_beside_a_deletion() {
     let txn =
         Txn::new().delete(stamp("old", Naming::Unique, LEASE)).create_owned(key("new"), "", Naming::Unique);
     let plan = plan(txn);
-    let mark_keys = plan.mark_keys(&layout(), None);
-    assert_eq!(mark_keys, [layout().entry(&key("new"))]);
+    let mark_keys = plan.mark_keys(&keyspace(), None);
+    assert_eq!(mark_keys, [keyspace().entry(&key("new"))]);
     let there =
         |operation: &str| vec![found(vec![kv(&mark_keys[0], 9, 9, seal(Naming::Unique, operation, b""))])];
     assert_eq!(plan.applied_at(&there("op"), 20), Some(9));
@@ -201,7 +201,7 @@ fn a_creation_shows_in_its_value_also_beside_a_deletion() {
 #[test]
 fn a_deletion_of_an_own_entry_shows_in_its_absence() {
     let plan = plan(Txn::new().delete(stamp("a", Naming::Unique, LEASE)));
-    let a = layout().entry(&key("a"));
+    let a = keyspace().entry(&key("a"));
     assert_eq!(plan.applied_at(&[Found::default()], 20), Some(20));
     assert_eq!(
         plan.applied_at(&[found(vec![kv(&a, 3, 4, Vec::new())])], 20),
@@ -220,7 +220,7 @@ fn what_a_server_with_the_default_limits_refuses_is_refused_before() {
     let reads =
         (0..200).fold(Txn::new(), |txn, _| txn.read_back(key("a").collection().clone(), Page::oldest(1)));
     for txn in [txn, reads] {
-        let error = Plan::new(txn, "op".into(), LEASE, &layout()).unwrap_err();
+        let error = Plan::new(txn, "op".into(), LEASE, &keyspace()).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::TooLarge, "{error}");
     }
 }

@@ -15,7 +15,7 @@ use super::target::{Effects, Target, Update};
 use crate::client::{Event, KeyRange, Kv, Orders, Read, WatchAnswer, WatchContent, WatchOrder};
 use crate::error::{Failure, FailureKind};
 use crate::inner::{SessionInner, WatchCommand};
-use crate::keys::{Detail, Layout};
+use crate::keys::{Detail, Keyspace};
 
 /// The id of the watch of the session's record, which is the first one of each stream.
 pub(super) const RECORD: i64 = 0;
@@ -114,14 +114,14 @@ impl WatchTable {
 
     /// Returns `None` for a kind of target that this release does not know.
     fn target(&self, target: WatchTarget) -> Option<Target> {
-        let layout = &self.session.layout;
+        let keyspace = &self.session.keyspace;
         match target {
             WatchTarget::Entry(key) => {
-                let range = KeyRange::one(layout.entry(&key));
-                Some(Target::new(key.collection().clone(), range, layout.watched_range(&key)))
+                let range = KeyRange::one(keyspace.entry(&key));
+                Some(Target::new(key.collection().clone(), range, keyspace.watched_range(&key)))
             }
             WatchTarget::Collection(collection) => {
-                let range = layout.entries(&collection, None);
+                let range = keyspace.entries(&collection, None);
                 Some(Target::new(collection, range.clone(), range))
             }
             _ => None,
@@ -170,12 +170,12 @@ impl WatchTable {
         // No later read may be older than this.
         self.session.show(baseline);
         watch.target.adopted(baseline);
-        watch.target.events(latest.into(), &self.session.layout);
+        watch.target.events(latest.into(), &self.session.keyspace);
         let latest = self.session.latest_of(&watch.target.range().key);
         self.by_wire_id.insert(wire_id, id);
         match latest.filter(|(revision, _)| *revision >= baseline) {
             Some((revision, kv)) => {
-                self.advance(wire_id, |target, layout| target.read(revision, vec![kv], layout));
+                self.advance(wire_id, |target, keyspace| target.read(revision, vec![kv], keyspace));
             }
             None => self.begin_reading(id),
         }
@@ -264,7 +264,7 @@ impl WatchTable {
                 self.ordered.remove(at);
                 let revision = answer.header.revision;
                 self.session.show(revision);
-                self.advance(answer.id, |target, layout| target.acknowledged(revision, layout));
+                self.advance(answer.id, |target, keyspace| target.acknowledged(revision, keyspace));
                 true
             }
             WatchContent::Events(events) if answer.id == RECORD => {
@@ -281,7 +281,7 @@ impl WatchTable {
                 if let Some(watch) = self.by_wire_id.get(&answer.id).and_then(|id| self.watches.get_mut(id)) {
                     watch.unsynced = None;
                 }
-                self.advance(answer.id, |target, layout| target.events(events, layout));
+                self.advance(answer.id, |target, keyspace| target.events(events, keyspace));
                 true
             }
             WatchContent::Ended { kind, reason } => self.ended(answer.id, kind, &reason, orders),
@@ -329,15 +329,15 @@ impl WatchTable {
         // A complete view takes news from any reading.
         if is_live || is_latest {
             let wire_id = watch.wire_id;
-            self.advance(wire_id, |target, layout| target.read(revision, kvs, layout));
+            self.advance(wire_id, |target, keyspace| target.read(revision, kvs, keyspace));
         }
     }
 
     /// Takes a step of the watch with `wire_id`, if it still has a consumer.
-    fn advance(&mut self, wire_id: i64, step: impl FnOnce(&mut Target, &Layout) -> Effects) {
+    fn advance(&mut self, wire_id: i64, step: impl FnOnce(&mut Target, &Keyspace) -> Effects) {
         let Some(&id) = self.by_wire_id.get(&wire_id) else { return };
         let Some(watch) = self.watches.get_mut(&id) else { return };
-        let next = step(&mut watch.target, &self.session.layout);
+        let next = step(&mut watch.target, &self.session.keyspace);
         let lease = self.session.grant.map(|grant| grant.lease);
         let is_own = |(stamp, _): &&(Stamp, u64)| lease == Some(Detail::of(stamp).lease);
         let gone_at = next.gone.iter().filter(is_own).map(|(_, revision)| *revision).max();
@@ -619,7 +619,7 @@ impl PollSchedule {
 /// A watch of a single entry that has no consumer.
 ///
 /// Gain: 1.7 times the hand-overs of a mutex among six nodes, together with
-/// [`Layout::watched_range`] (test profile).
+/// [`Keyspace::watched_range`] (test profile).
 #[derive(Debug)]
 pub(super) struct IdleWatch {
     pub(super) wire_id: i64,

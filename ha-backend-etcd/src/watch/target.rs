@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use ha_core::spi::{Change, Collection, Entry, Name, Revision, Stamp};
 
 use crate::client::{Event, KeyRange, Kv};
-use crate::keys::{Layout, entry};
+use crate::keys::{Keyspace, entry};
 
 /// The most events that are kept while the range is read. With more, the range is read again.
 const BUFFERED_MAX: usize = 4_096;
@@ -148,33 +148,33 @@ impl Target {
     }
 
     /// The server acknowledged the watch, which sees everything after `revision`.
-    pub(super) fn acknowledged(&mut self, revision: u64, layout: &Layout) -> Effects {
+    pub(super) fn acknowledged(&mut self, revision: u64, keyspace: &Keyspace) -> Effects {
         if let Stage::Opening { needs, .. } = &mut self.stage {
             *needs = Some((*needs).unwrap_or(0).max(revision));
         }
-        self.complete(layout)
+        self.complete(keyspace)
     }
 
     /// The range was read at `revision`.
-    pub(super) fn read(&mut self, revision: u64, kvs: Vec<Kv>, layout: &Layout) -> Effects {
+    pub(super) fn read(&mut self, revision: u64, kvs: Vec<Kv>, keyspace: &Keyspace) -> Effects {
         match &mut self.stage {
             Stage::Idle => Effects::default(),
             Stage::Opening { read, .. } => {
                 *read = Some((revision, kvs));
-                self.complete(layout)
+                self.complete(keyspace)
             }
-            Stage::Live => self.catch_up(revision, &kvs, layout),
+            Stage::Live => self.catch_up(revision, &kvs, keyspace),
         }
     }
 
     /// Delivers the changes that a reading shows before their events arrive. Those events are
     /// dropped.
-    fn catch_up(&mut self, revision: u64, kvs: &[Kv], layout: &Layout) -> Effects {
+    fn catch_up(&mut self, revision: u64, kvs: &[Kv], keyspace: &Keyspace) -> Effects {
         if revision <= self.baseline {
             return Effects::default();
         }
         self.baseline = revision;
-        let found: BTreeMap<Name, Entry> = kvs.iter().filter_map(|kv| self.entry(kv, layout)).collect();
+        let found: BTreeMap<Name, Entry> = kvs.iter().filter_map(|kv| self.entry(kv, keyspace)).collect();
         let live = found.iter().map(|(name, entry)| (name.clone(), entry.stamp().clone())).collect();
         let before = std::mem::replace(&mut self.live, live);
         let gone = before.iter().filter(|(name, _)| !found.contains_key(*name));
@@ -187,7 +187,7 @@ impl Target {
     }
 
     /// Events arrived.
-    pub(super) fn events(&mut self, mut arrived: Vec<Event>, layout: &Layout) -> Effects {
+    pub(super) fn events(&mut self, mut arrived: Vec<Event>, keyspace: &Keyspace) -> Effects {
         self.heard = arrived.iter().map(Event::modified).fold(self.heard, u64::max);
         arrived.retain(|event| !self.is_one() || event.key() == self.range.key);
         match &mut self.stage {
@@ -201,11 +201,11 @@ impl Target {
                 }
                 Effects::default()
             }
-            Stage::Live => self.apply(arrived, layout),
+            Stage::Live => self.apply(arrived, keyspace),
         }
     }
 
-    fn complete(&mut self, layout: &Layout) -> Effects {
+    fn complete(&mut self, keyspace: &Keyspace) -> Effects {
         let Stage::Opening { how, needs: Some(needs), read, events } = &mut self.stage else {
             return Effects::default();
         };
@@ -217,15 +217,15 @@ impl Target {
         let events = std::mem::take(events);
         self.stage = Stage::Live;
         self.baseline = revision;
-        let entries: BTreeMap<Name, Entry> = kvs.iter().filter_map(|kv| self.entry(kv, layout)).collect();
+        let entries: BTreeMap<Name, Entry> = kvs.iter().filter_map(|kv| self.entry(kv, keyspace)).collect();
         self.live = entries.iter().map(|(name, entry)| (name.clone(), entry.stamp().clone())).collect();
-        let changed = self.apply(events, layout);
+        let changed = self.apply(events, keyspace);
         let updates = [Update::Snapshot(entries, revision)].into_iter().chain(changed.updates).collect();
         Effects { updates, gone: changed.gone, read: false, since }
     }
 
     /// Applies the new events in order. The consumer gets the last one of each entry.
-    fn apply(&mut self, events: Vec<Event>, layout: &Layout) -> Effects {
+    fn apply(&mut self, events: Vec<Event>, keyspace: &Keyspace) -> Effects {
         let mut gone = Vec::new();
         let mut changes: BTreeMap<Name, Change> = BTreeMap::new();
         let baseline = self.baseline;
@@ -233,12 +233,12 @@ impl Target {
             self.baseline = self.baseline.max(event.modified());
             match event {
                 Event::Put(kv) => {
-                    let Some((name, entry)) = self.entry(&kv, layout) else { continue };
+                    let Some((name, entry)) = self.entry(&kv, keyspace) else { continue };
                     self.live.insert(name.clone(), entry.stamp().clone());
                     changes.insert(name, Change::Put(entry));
                 }
                 Event::Deleted { key, modified } => {
-                    let Some(name) = layout.name(&self.collection, &key) else { continue };
+                    let Some(name) = keyspace.name(&self.collection, &key) else { continue };
                     let Some(stamp) = self.live.remove(&name) else { continue };
                     gone.push((stamp.clone(), modified));
                     changes.insert(name, Change::Removed(stamp));
@@ -250,8 +250,8 @@ impl Target {
         Effects { updates: updates.into_iter().collect(), gone, ..Effects::default() }
     }
 
-    fn entry(&self, kv: &Kv, layout: &Layout) -> Option<(Name, Entry)> {
-        let name = layout.name(&self.collection, &kv.key)?;
+    fn entry(&self, kv: &Kv, keyspace: &Keyspace) -> Option<(Name, Entry)> {
+        let name = keyspace.name(&self.collection, &kv.key)?;
         let entry = entry(self.collection.key(name.clone()), kv);
         debug_assert!(entry.created() > Revision::new(0));
         Some((name, entry))

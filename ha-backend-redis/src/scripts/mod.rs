@@ -10,7 +10,7 @@ use redis::{Arg, Cmd, RedisWrite as _};
 use sha1_smol::Sha1;
 
 use crate::config::RedisConfig;
-use crate::keys::{self, FORMAT, Layout, RECORD_ID, digits, push_digits};
+use crate::keys::{self, FORMAT, Keyspace, RECORD_ID, digits, push_digits};
 
 /// How long one reading of a mailbox waits for records.
 pub(crate) const MAILBOX_WAIT: Duration = Duration::from_secs(3);
@@ -246,9 +246,9 @@ impl Call {
     }
 
     /// The command for the server.
-    pub(crate) fn command(&self, layout: &Layout, config: &RedisConfig, known: Known) -> Cmd {
+    pub(crate) fn command(&self, keyspace: &Keyspace, config: &RedisConfig, known: Known) -> Cmd {
         let Self { script, fields, arguments, vouched_after: _ } = self;
-        let keys = layout.keys();
+        let keys = keyspace.keys();
         let trust = u8::from(config.trusts_first_use);
         let named = u8::from(config.checks_name);
         let Known { generation, revision, hold, replicas, checked, expiry } = known;

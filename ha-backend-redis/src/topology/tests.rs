@@ -12,7 +12,7 @@ use super::{FRESH, Topology};
 use crate::config::RedisConfig;
 use crate::connection::Dialer;
 use crate::error::{Failure, FailureKind};
-use crate::keys::Layout;
+use crate::keys::Keyspace;
 
 /// A sentinel whose answers a test chooses.
 struct Sentinel {
@@ -116,8 +116,8 @@ async fn site() -> ([Sentinel; 3], Dialer, Arc<Topology>) {
 /// A process that asks the sentinels or nodes of `config`.
 fn asking(config: RedisConfig) -> (Dialer, Arc<Topology>) {
     let config = Arc::new(config.timeout(Duration::from_millis(400)).unwrap());
-    let layout = Layout::new("ha", &Name::parse("n").unwrap());
-    let topology = Arc::new(Topology::new(&config, layout.state()));
+    let keyspace = Keyspace::new("ha", &Name::parse("n").unwrap());
+    let topology = Arc::new(Topology::new(&config, keyspace.state()));
     let runtime = Arc::new(TokioRuntime::current().unwrap());
     (Dialer { config, runtime, resolver: ha_core::backend::Resolver::default() }, topology)
 }

@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use ha_core::spi::{Collection, Name, Revision, SessionId, Stamp};
 
-use super::{Detail, Layout, name, open, seal, segments, session_of, session_text};
+use super::{Detail, Schema, name, open, seal, segments, session_of, session_text};
 
 const AWKWARD: &[&str] = &[
     "a",
@@ -35,16 +35,16 @@ fn parsed(text: &str) -> Name {
 
 #[test]
 fn different_keys_have_different_paths_and_names_come_back() {
-    let layout = Layout::new("/platform", &parsed("a/b"));
+    let schema = Schema::new("/platform", &parsed("a/b"));
     let mut paths = BTreeSet::new();
     for first in AWKWARD {
         for segments in [vec![*first], vec!["a", *first], vec![*first, "a"]] {
             let collection = Collection::parse(&segments).unwrap();
-            let path = layout.collection(&collection);
-            let node = path.strip_prefix(&format!("{}/", layout.collections())).unwrap();
+            let path = schema.collection(&collection);
+            let node = path.strip_prefix(&format!("{}/", schema.collections())).unwrap();
             assert_eq!(super::segments(node).unwrap(), collection.segments());
             for text in AWKWARD {
-                let path = layout.entry(&collection.key(parsed(text)));
+                let path = schema.entry(&collection.key(parsed(text)));
                 let node = path.rsplit('/').next().unwrap();
                 assert_eq!(name(node).unwrap().as_str(), *text);
                 assert!(path.starts_with("/platform/a%2Fb/e/") && path.matches('/').count() == 5, "{path}");
@@ -65,12 +65,12 @@ fn what_is_written_in_another_way_is_no_name() {
 
 #[test]
 fn the_skeleton_begins_at_the_top() {
-    let skeleton = Layout::new("/a/b", &parsed("ns")).skeleton();
+    let skeleton = Schema::new("/a/b", &parsed("ns")).skeleton();
     assert_eq!(
         skeleton,
         ["/a", "/a/b", "/a/b/ns", "/a/b/ns/s", "/a/b/ns/h", "/a/b/ns/o", "/a/b/ns/i", "/a/b/ns/e"]
     );
-    assert_eq!(Layout::new("", &parsed("ns")).skeleton()[..2], ["/ns", "/ns/s"]);
+    assert_eq!(Schema::new("", &parsed("ns")).skeleton()[..2], ["/ns", "/ns/s"]);
 }
 
 #[test]

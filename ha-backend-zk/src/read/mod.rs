@@ -53,7 +53,7 @@ impl SessionInner {
     ) -> Result<CollectionNames, Failure> {
         let connection = self.verified().await?;
         let baseline = self.seen();
-        let path = self.layout.collections();
+        let path = self.schema.collections();
         let children = self.fresh(&connection, false, connection.children(&path)).await?.unwrap_or_default();
         connection.confirm()?;
         let found = children.names.iter().filter_map(|node| page.following(&keys::segments(node)?).cloned());
@@ -65,7 +65,7 @@ impl SessionInner {
     /// relaxed.
     pub(crate) async fn read_page(self: &Arc<Self>, page: &PageRead) -> Result<Listing, Failure> {
         let connection = self.verified().await?;
-        let path = self.layout.collection(page.collection());
+        let path = self.schema.collection(page.collection());
         let listing = if let Some(name) = page.only() {
             let baseline = self.seen();
             let path = keys::below(&path, name);
@@ -126,7 +126,7 @@ impl SessionInner {
         connection: &Connection,
         page: &PageRead,
     ) -> Result<Listing, Failure> {
-        let path = self.layout.collection(page.collection());
+        let path = self.schema.collection(page.collection());
         match self.indexed_page(connection, page, &path).await? {
             Some(listing) => Ok(listing),
             None => self.page(connection, page, connection.children(&path).await?).await,
@@ -177,7 +177,7 @@ impl SessionInner {
         page: &PageRead,
         children: Option<Children>,
     ) -> Result<Listing, Failure> {
-        let path = self.layout.collection(page.collection());
+        let path = self.schema.collection(page.collection());
         let mut children = children.unwrap_or_default();
         if !page.is_by_age() && children.names.len() >= index::LARGE {
             if self.indexes.note_listing(&path) {

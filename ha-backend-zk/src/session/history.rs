@@ -115,7 +115,7 @@ impl Sweeps {
     /// Sweeps, unless another session has done so since the last call.
     async fn sweep(&mut self, session: &SessionInner) -> Result<(), Failure> {
         let connection = session.verified().await?;
-        let parent = session.layout.histories();
+        let parent = session.schema.histories();
         let (turn, seen) =
             tokio::join!(biased; connection.set(&parent, b"", self.parent.version), connection.get(&parent));
         self.parent = seen?.map_or(self.parent, |node| node.stat);

@@ -31,7 +31,7 @@ use crate::client::{
     TreeWatcher, close_remote_session,
 };
 use crate::error::{Failure, FailureKind, MultiFailure};
-use crate::keys::{Layout, session_of};
+use crate::keys::{Schema, session_of};
 use crate::read::index::Indexes;
 use crate::rollback::RollbackDetector;
 use cache::{ChildrenCache, KnownPaths};
@@ -55,7 +55,7 @@ const TTL_SHORTENED: EndReason =
 /// What the tasks of a session or an observer share.
 pub(crate) struct SessionInner {
     pub(crate) context: SessionContext,
-    pub(crate) layout: Layout,
+    pub(crate) schema: Schema,
     /// The id as the server has it.
     pub(crate) number: i64,
     /// The path of the marker, whose version is the epoch of commits. An observer creates none.
@@ -90,7 +90,7 @@ pub(crate) struct Opened {
     pub(crate) connection: Connection,
     pub(crate) settings: Arc<Settings>,
     pub(crate) accepts_any_release: bool,
-    pub(crate) layout: Layout,
+    pub(crate) schema: Schema,
     pub(crate) history: History,
     /// `None` for an observer.
     pub(crate) sweeps: Option<Sweeps>,
@@ -146,13 +146,13 @@ impl SessionInner {
     pub(crate) fn start(opened: Opened) -> Arc<Self> {
         let changes = opened.connection.changes();
         let session = Arc::new(Self {
-            marker: opened.layout.marker(opened.context.id().as_str()),
+            marker: opened.schema.marker(opened.context.id().as_str()),
             number: opened.connection.session(),
             connection: Mutex::new(Some(Arc::new(opened.connection))),
             context: opened.context,
             settings: opened.settings,
             accepts_any_release: opened.accepts_any_release,
-            layout: opened.layout,
+            schema: opened.schema,
             history: opened.history,
             record: opened.record,
             rollback: opened.rollback,
@@ -486,7 +486,7 @@ impl SessionInner {
     /// Whether the marker of another session is gone on a majority of the servers.
     async fn is_gone(&self, other: &SessionId) -> bool {
         let Ok(connection) = self.verified().await else { return false };
-        let path = self.layout.marker(other.as_str());
+        let path = self.schema.marker(other.as_str());
         let (barrier, marker) = tokio::join!(biased; self.barrier(&connection), connection.get(&path));
         matches!((barrier, marker), (Ok(true), Ok(None)))
     }

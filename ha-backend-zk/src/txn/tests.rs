@@ -4,7 +4,7 @@ use ha_core::spi::{Collection, Key, Name, Naming, Page, Revision, Stamp, Txn};
 use super::{Plan, Refused};
 use crate::client::{CreateMode, Stat, Step};
 use crate::error::{Failure, FailureKind, MultiFailure};
-use crate::keys::{Detail, Layout, seal};
+use crate::keys::{Detail, Schema, seal};
 
 const SESSION: i64 = 7;
 const MARKER: &str = "/ha/ns/s/7";
@@ -23,7 +23,7 @@ fn stamp(name: &str, version: i32, companion: &str) -> Stamp {
 }
 
 fn plan(txn: Txn) -> Plan {
-    Plan::new(txn, "op.1".into(), SESSION, &Layout::new("/ha", &Name::parse("ns").unwrap())).unwrap()
+    Plan::new(txn, "op.1".into(), SESSION, &Schema::new("/ha", &Name::parse("ns").unwrap())).unwrap()
 }
 
 /// The steps between the guard by the marker and the trace in the slot.
@@ -130,9 +130,9 @@ fn a_request_that_a_server_would_hang_up_on_is_refused_before_it_is_sent() {
     let many = |count: usize| {
         (0..count).fold(Txn::new(), |txn, number| txn.create(key(&number.to_string()), value.clone()))
     };
-    let layout = Layout::new("/ha", &Name::parse("ns").unwrap());
-    assert!(Plan::new(many(15), "op".into(), SESSION, &layout).is_ok());
-    let refused = Plan::new(many(16), "op".into(), SESSION, &layout).unwrap_err();
+    let schema = Schema::new("/ha", &Name::parse("ns").unwrap());
+    assert!(Plan::new(many(15), "op".into(), SESSION, &schema).is_ok());
+    let refused = Plan::new(many(16), "op".into(), SESSION, &schema).unwrap_err();
     assert_eq!(refused.kind(), ErrorKind::TooLarge);
 }
 
@@ -151,11 +151,11 @@ fn only_what_no_other_process_touches_is_known_without_a_second_look() {
 
 #[test]
 fn a_queue_is_counted_when_all_that_is_asked_is_who_else_is_in_it() {
-    let layout = Layout::new("/ha", &Name::parse("ns").unwrap());
+    let schema = Schema::new("/ha", &Name::parse("ns").unwrap());
     let queue = || Collection::parse(&["c"]).unwrap();
     let enter = || Txn::new().create_owned(key("a"), "1", Naming::Unique);
     let asks = || enter().read_back(queue(), Page::newest_up_to(Revision::new(9), 2));
-    let entered = plan(asks()).entered(&layout).unwrap();
+    let entered = plan(asks()).entered(&schema).unwrap();
     assert_eq!((&*entered.queue, &*entered.name), ("/ha/ns/e/c", "a"));
     for other in [
         enter(),
@@ -165,7 +165,7 @@ fn a_queue_is_counted_when_all_that_is_asked_is_who_else_is_in_it() {
         Txn::new().create_owned(key("a"), "1", Naming::Reusable).read_back(queue(), Page::oldest(1)),
         Txn::new().present(key("a")).read_back(queue(), Page::oldest(1)),
     ] {
-        assert_eq!(plan(other.clone()).entered(&layout), None, "{other:?}");
+        assert_eq!(plan(other.clone()).entered(&schema), None, "{other:?}");
     }
     let steps = plan(asks()).request(MARKER, 5, Some(&entered.queue), mark());
     let count = Step::Set { path: entered.queue, data: Vec::new(), version: None };

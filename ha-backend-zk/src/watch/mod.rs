@@ -193,7 +193,7 @@ impl EntryWatch {
         view: &mut View,
     ) -> Result<Option<Node>, Failure> {
         let baseline = session.seen();
-        let (node, watcher) = Box::pin(connection.watch_node(&session.layout.entry(&self.key))).await?;
+        let (node, watcher) = Box::pin(connection.watch_node(&session.schema.entry(&self.key))).await?;
         self.watcher = Some(watcher);
         let modified = node.as_ref().map(|node| node.stat.modified);
         modified.into_iter().for_each(|modified| session.saw(modified));

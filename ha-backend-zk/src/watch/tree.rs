@@ -39,7 +39,7 @@ impl TreeWatch {
         collection: &Collection,
         view: &mut View,
     ) -> Result<Self, Failure> {
-        let path = session.layout.collection(collection);
+        let path = session.schema.collection(collection);
         let baseline = session.rollback.revision();
         let (has_marker, watcher, children) = tokio::join!(
             biased;

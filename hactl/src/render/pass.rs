@@ -270,9 +270,9 @@ fn text(bytes: &[u8]) -> String {
 /// endings are kept, so that `patch` can read the output.
 fn harmless(text: &str) -> String {
     let show = |(at, c): (usize, char)| {
-        let is_layout =
+        let is_spacing =
             c == '\t' || c == '\n' || c == '\r' && matches!(text.as_bytes().get(at + 1), None | Some(b'\n'));
-        if is_layout { c.to_string() } else { Visible(c).to_string() }
+        if is_spacing { c.to_string() } else { Visible(c).to_string() }
     };
     text.char_indices().map(show).collect()
 }
@@ -294,7 +294,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_difference_keeps_its_layout_and_shows_all_else_that_a_terminal_would_obey() {
+    fn a_difference_keeps_its_spacing_and_shows_all_else_that_a_terminal_would_obey() {
         let shown = harmless("+\ta\u{1b}]0;b\u{7}\r\n+c\rd\u{9b}\u{202e}é\n");
         assert_eq!(shown, "+\ta\\u{1b}]0;b\\u{7}\r\n+c\\rd\\u{9b}\\u{202e}é\n");
     }

@@ -12,13 +12,13 @@ use crate::site::{Running, Site};
 /// How long to watch for a worker exceeding a limit.
 const CHANCE: Duration = Duration::from_secs(1);
 
-/// `a` is the first process in the store, so its release writes the layout that `b` finds.
+/// `a` is the first process in the store, so its release writes the format that `b` finds.
 pub(crate) fn a_leader_stays_while_the_other_release_arrives(site: &Site) {
     let mut a = site.candidate("a", "");
     site.wait_for_start(0);
     let mut b = site.candidate("b", "");
     site.wait_until_standing("b");
-    // During this time `a` must renew its session, on the layout that `b` has left.
+    // During this time `a` must renew its session, on the format that `b` has left.
     sleep(site.ttl());
     assert_eq!(site.lines("journal").len(), 1, "the leader was disturbed:\n{}", site.read("a.log"));
     a.signal(Signal::TERM);

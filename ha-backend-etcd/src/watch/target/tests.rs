@@ -2,10 +2,10 @@ use ha_core::spi::{Change, Collection, Name};
 
 use super::{BUFFERED_MAX, Target, Update};
 use crate::client::{Event, Kv};
-use crate::keys::Layout;
+use crate::keys::Keyspace;
 
-fn layout() -> Layout {
-    Layout::new("/ha", &Name::parse("ns").unwrap())
+fn keyspace() -> Keyspace {
+    Keyspace::new("/ha", &Name::parse("ns").unwrap())
 }
 
 fn collection() -> Collection {
@@ -13,12 +13,12 @@ fn collection() -> Collection {
 }
 
 fn target() -> Target {
-    let range = layout().entries(&collection(), None);
+    let range = keyspace().entries(&collection(), None);
     Target::new(collection(), range.clone(), range)
 }
 
 fn kv(name: &str, created: u64, modified: u64) -> Kv {
-    let key = layout().entry(&collection().key(Name::parse(name).unwrap()));
+    let key = keyspace().entry(&collection().key(Name::parse(name).unwrap()));
     Kv { key, value: "v".into(), created, modified, lease: 0 }
 }
 
@@ -54,8 +54,8 @@ fn told(updates: &[Update]) -> Vec<String> {
 fn live() -> Target {
     let mut target = target();
     target.ordered();
-    assert!(target.acknowledged(5, &layout()).updates.is_empty());
-    let next = target.read(5, vec![kv("a", 5, 5), kv("b", 5, 5)], &layout());
+    assert!(target.acknowledged(5, &keyspace()).updates.is_empty());
+    let next = target.read(5, vec![kv("a", 5, 5), kv("b", 5, 5)], &keyspace());
     assert_eq!(told(&next.updates), ["snapshot a,b at 5"]);
     assert!(target.is_live());
     target
@@ -66,50 +66,50 @@ fn a_view_is_complete_once_it_is_acknowledged_and_read_in_either_order() {
     live();
     let mut target = target();
     target.ordered();
-    assert!(target.read(6, vec![], &layout()).updates.is_empty());
-    assert_eq!(told(&target.acknowledged(6, &layout()).updates), ["snapshot  at 6"]);
+    assert!(target.read(6, vec![], &keyspace()).updates.is_empty());
+    assert_eq!(told(&target.acknowledged(6, &keyspace()).updates), ["snapshot  at 6"]);
 }
 
 #[test]
 fn what_was_read_before_the_watch_began_is_read_again() {
     let mut target = target();
     target.ordered();
-    target.acknowledged(6, &layout());
-    let next = target.read(5, vec![], &layout());
+    target.acknowledged(6, &keyspace());
+    let next = target.read(5, vec![], &keyspace());
     assert!(next.read && next.updates.is_empty(), "between revision 5 and 6 something may have happened");
-    assert_eq!(told(&target.read(7, vec![kv("a", 6, 6)], &layout()).updates), ["snapshot a at 7"]);
+    assert_eq!(told(&target.read(7, vec![kv("a", 6, 6)], &keyspace()).updates), ["snapshot a at 7"]);
 }
 
 #[test]
 fn events_that_arrive_while_the_range_is_read_follow_the_snapshot_and_old_ones_do_not() {
     let mut target = target();
     target.ordered();
-    target.acknowledged(5, &layout());
+    target.acknowledged(5, &keyspace());
     assert!(
         target
-            .events(vec![put("old", 6, 6), deleted("a", 8), put("new", 9, 9)], &layout())
+            .events(vec![put("old", 6, 6), deleted("a", 8), put("new", 9, 9)], &keyspace())
             .updates
             .is_empty()
     );
-    let next = target.read(7, vec![kv("a", 5, 5), kv("old", 6, 6)], &layout());
+    let next = target.read(7, vec![kv("a", 5, 5), kv("old", 6, 6)], &keyspace());
     assert_eq!(told(&next.updates), ["snapshot a,old at 7", "-a@5,+new@9 to 9"]);
 }
 
 #[test]
 fn a_removal_names_the_incarnation_that_vanished() {
     let mut target = live();
-    let next = target.events(vec![deleted("a", 6), put("a", 7, 7)], &layout());
+    let next = target.events(vec![deleted("a", 6), put("a", 7, 7)], &keyspace());
     assert_eq!(told(&next.updates), ["+a@7 to 7"]);
-    let next = target.events(vec![deleted("a", 8)], &layout());
+    let next = target.events(vec![deleted("a", 8)], &keyspace());
     assert_eq!(told(&next.updates), ["-a@7 to 8"]);
 }
 
 #[test]
 fn events_that_the_server_sends_again_change_nothing() {
     let mut target = live();
-    target.events(vec![deleted("a", 8)], &layout());
+    target.events(vec![deleted("a", 8)], &keyspace());
     for again in [put("a", 5, 5), deleted("a", 8), put("b", 5, 7)] {
-        assert!(target.events(vec![again.clone()], &layout()).updates.is_empty(), "{again:?}");
+        assert!(target.events(vec![again.clone()], &keyspace()).updates.is_empty(), "{again:?}");
     }
 }
 
@@ -118,10 +118,10 @@ fn nothing_is_told_of_a_void_watch() {
     let mut target = live();
     assert!(target.interrupted());
     assert!(!target.interrupted(), "it was told once");
-    assert!(target.events(vec![deleted("a", 6)], &layout()).updates.is_empty());
+    assert!(target.events(vec![deleted("a", 6)], &keyspace()).updates.is_empty());
     target.ordered();
-    target.acknowledged(9, &layout());
-    assert_eq!(told(&target.read(9, vec![], &layout()).updates), ["snapshot  at 9"]);
+    target.acknowledged(9, &keyspace());
+    assert_eq!(told(&target.read(9, vec![], &keyspace()).updates), ["snapshot  at 9"]);
 }
 
 #[test]
@@ -129,8 +129,8 @@ fn a_refresh_shows_what_the_server_lost() {
     let mut target = live();
     assert!(target.refresh());
     assert!(!target.refresh(), "one is under way");
-    target.events(vec![put("c", 7, 7)], &layout());
-    let next = target.read(6, vec![kv("b", 5, 5)], &layout());
+    target.events(vec![put("c", 7, 7)], &keyspace());
+    let next = target.read(6, vec![kv("b", 5, 5)], &keyspace());
     assert_eq!(told(&next.updates), ["snapshot b at 6", "+c@7 to 7"]);
 }
 
@@ -138,12 +138,12 @@ fn a_refresh_shows_what_the_server_lost() {
 fn too_many_events_while_the_range_is_read_cost_another_reading_and_no_memory() {
     let mut target = target();
     target.ordered();
-    target.acknowledged(5, &layout());
+    target.acknowledged(5, &keyspace());
     let count = u64::try_from(BUFFERED_MAX).unwrap() + 1;
-    target.events((0..count).map(|at| put("a", 6, 6 + at)).collect(), &layout());
-    let next = target.read(10, vec![], &layout());
+    target.events((0..count).map(|at| put("a", 6, 6 + at)).collect(), &keyspace());
+    let next = target.read(10, vec![], &keyspace());
     assert!(next.read && next.updates.is_empty());
-    let next = target.read(6 + count, vec![kv("a", 6, 5 + count)], &layout());
+    let next = target.read(6 + count, vec![kv("a", 6, 5 + count)], &keyspace());
     assert_eq!(told(&next.updates), [format!("snapshot a at {}", 6 + count)]);
 }
 
@@ -151,41 +151,41 @@ fn too_many_events_while_the_range_is_read_cost_another_reading_and_no_memory() 
 fn a_new_watch_says_from_which_revision_on_it_sees() {
     let mut target = target();
     target.ordered();
-    target.acknowledged(5, &layout());
-    assert_eq!(target.read(6, vec![], &layout()).since, Some(5));
+    target.acknowledged(5, &keyspace());
+    assert_eq!(target.read(6, vec![], &keyspace()).since, Some(5));
     // A refresh uses a watch that exists already.
     assert!(target.refresh());
-    assert_eq!(target.read(7, vec![], &layout()).since, None);
+    assert_eq!(target.read(7, vec![], &keyspace()).since, None);
     target.adopted(0);
-    assert_eq!(target.read(7, vec![], &layout()).since, None);
+    assert_eq!(target.read(7, vec![], &keyspace()).since, None);
 }
 
 #[test]
 fn what_a_reading_shows_before_the_watch_does_is_news_once() {
     let mut target = live();
-    assert!(target.read(5, vec![], &layout()).updates.is_empty(), "that was read before");
-    assert_eq!(told(&target.read(6, vec![kv("a", 5, 5)], &layout()).updates), ["-b@5 to 6"]);
-    assert!(target.read(7, vec![kv("a", 5, 5)], &layout()).updates.is_empty(), "nothing happened");
-    assert_eq!(told(&target.read(9, vec![kv("a", 5, 8)], &layout()).updates), ["+a@5 to 9"]);
-    assert!(target.events(vec![put("a", 5, 8)], &layout()).updates.is_empty(), "the late event");
-    assert_eq!(told(&target.read(11, vec![], &layout()).updates), ["-a@5 to 11"]);
-    assert!(target.events(vec![deleted("a", 10)], &layout()).updates.is_empty());
-    assert!(target.read(10, vec![kv("a", 5, 8)], &layout()).updates.is_empty(), "an older state");
-    assert_eq!(told(&target.events(vec![put("a", 12, 12)], &layout()).updates), ["+a@12 to 12"]);
+    assert!(target.read(5, vec![], &keyspace()).updates.is_empty(), "that was read before");
+    assert_eq!(told(&target.read(6, vec![kv("a", 5, 5)], &keyspace()).updates), ["-b@5 to 6"]);
+    assert!(target.read(7, vec![kv("a", 5, 5)], &keyspace()).updates.is_empty(), "nothing happened");
+    assert_eq!(told(&target.read(9, vec![kv("a", 5, 8)], &keyspace()).updates), ["+a@5 to 9"]);
+    assert!(target.events(vec![put("a", 5, 8)], &keyspace()).updates.is_empty(), "the late event");
+    assert_eq!(told(&target.read(11, vec![], &keyspace()).updates), ["-a@5 to 11"]);
+    assert!(target.events(vec![deleted("a", 10)], &keyspace()).updates.is_empty());
+    assert!(target.read(10, vec![kv("a", 5, 8)], &keyspace()).updates.is_empty(), "an older state");
+    assert_eq!(told(&target.events(vec![put("a", 12, 12)], &keyspace()).updates), ["+a@12 to 12"]);
 }
 
 #[test]
 fn of_an_entry_that_is_watched_with_others_only_itself_is_told() {
     let key = |name: &str| collection().key(Name::parse(name).unwrap());
-    let range = crate::client::KeyRange::one(layout().entry(&key("a")));
-    let mut target = Target::new(collection(), range, layout().entries(&collection(), None));
+    let range = crate::client::KeyRange::one(keyspace().entry(&key("a")));
+    let mut target = Target::new(collection(), range, keyspace().entries(&collection(), None));
     target.ordered();
-    target.acknowledged(5, &layout());
-    target.events(vec![put("b", 6, 6)], &layout());
-    assert_eq!(told(&target.read(5, vec![kv("a", 5, 5)], &layout()).updates), ["snapshot a at 5"]);
-    let next = target.events(vec![put("b", 6, 7), deleted("a", 7)], &layout());
+    target.acknowledged(5, &keyspace());
+    target.events(vec![put("b", 6, 6)], &keyspace());
+    assert_eq!(told(&target.read(5, vec![kv("a", 5, 5)], &keyspace()).updates), ["snapshot a at 5"]);
+    let next = target.events(vec![put("b", 6, 7), deleted("a", 7)], &keyspace());
     assert_eq!(told(&next.updates), ["-a@5 to 7"]);
-    target.events(vec![put("b", 6, 8)], &layout());
+    target.events(vec![put("b", 6, 8)], &keyspace());
     assert_eq!(target.heard(), 8, "a later consumer of b does not get that event again");
 }
 
@@ -193,16 +193,16 @@ fn of_an_entry_that_is_watched_with_others_only_itself_is_told() {
 fn what_a_watch_told_before_it_was_needed_is_read() {
     let mut target = target();
     target.adopted(7);
-    assert!(target.read(6, vec![kv("a", 6, 6)], &layout()).read, "something was told since");
-    assert_eq!(told(&target.read(7, vec![], &layout()).updates), ["snapshot  at 7"]);
+    assert!(target.read(6, vec![kv("a", 6, 6)], &keyspace()).read, "something was told since");
+    assert_eq!(told(&target.read(7, vec![], &keyspace()).updates), ["snapshot  at 7"]);
 }
 
 #[test]
 fn a_watch_that_goes_on_has_seen_everything_before_the_range_is_read() {
     let mut target = target();
     target.adopted(0);
-    assert!(target.events(vec![put("old", 5, 5), deleted("a", 8)], &layout()).updates.is_empty());
-    let next = target.read(6, vec![kv("a", 6, 6)], &layout());
+    assert!(target.events(vec![put("old", 5, 5), deleted("a", 8)], &keyspace()).updates.is_empty());
+    let next = target.read(6, vec![kv("a", 6, 6)], &keyspace());
     assert_eq!(told(&next.updates), ["snapshot a at 6", "-a@6 to 8"]);
 }
 
@@ -215,10 +215,10 @@ fn what_events_show_to_be_gone_is_named_with_its_revision() {
         gone.iter().map(one).collect()
     };
     let mut target = live();
-    let next = target.events(vec![deleted("a", 6), put("a", 7, 7), put("c", 7, 7)], &layout());
+    let next = target.events(vec![deleted("a", 6), put("a", 7, 7), put("c", 7, 7)], &keyspace());
     assert_eq!(gone(&next.gone), ["a@5 at 6"], "although there is another one");
     assert!(target.refresh());
-    assert!(target.events(vec![deleted("c", 10)], &layout()).gone.is_empty());
-    let next = target.read(9, vec![kv("a", 9, 9), kv("c", 7, 8)], &layout());
+    assert!(target.events(vec![deleted("c", 10)], &keyspace()).gone.is_empty());
+    let next = target.read(9, vec![kv("a", 9, 9), kv("c", 7, 8)], &keyspace());
     assert_eq!(gone(&next.gone), ["c@7 at 10"], "the session was alive when the rest was read");
 }
