@@ -16,7 +16,7 @@
 
 mod admission;
 mod defects;
-mod head_start;
+mod incumbent;
 #[cfg(test)]
 mod tests;
 mod withheld;
@@ -43,7 +43,7 @@ use crate::spi::{Committed, Entry, Listing, Naming, Outcome, Page, Revision, Sta
 use crate::time::{Instant, Timestamp};
 use crate::view::View;
 pub(super) use admission::Admission;
-use head_start::{Favourite, HeadStart};
+use incumbent::{Favourite, IncumbentPreference};
 use withheld::Mark;
 
 /// How much later each rank tries than the rank before it. The better candidates may be dead.
@@ -208,7 +208,7 @@ pub(super) struct State {
     mark: Mark,
     handover: Option<Handover>,
     watches: Watches,
-    head_start: HeadStart,
+    incumbent: IncumbentPreference,
     /// Only the election for a half has one.
     gate: Option<admission::Gate>,
     /// Since when this leader has seen a candidate of higher priority.
@@ -395,7 +395,7 @@ impl Machine for State {
     fn note_outage(&mut self, outage: Outage) {
         // Any node will do for the election inside another recipe, and a delay would stop work.
         if self.keys.stands_alone() {
-            self.head_start.note_outage(outage);
+            self.incumbent.note_outage(outage);
         }
     }
 
@@ -490,7 +490,7 @@ impl State {
             mark: Mark::None,
             handover: None,
             watches: Watches::default(),
-            head_start: HeadStart::default(),
+            incumbent: IncumbentPreference::default(),
             gate: None,
             outranked_since: None,
             joins_first: false,
@@ -654,7 +654,7 @@ impl State {
     // Decisions, after each input -----------------------------------------------------------------
 
     fn advance(&mut self, context: &Context<'_>, out: &mut Outputs) {
-        self.head_start.note_hold(self.session.hold_until());
+        self.incumbent.note_hold(self.session.hold_until());
         self.session.expire_timers(context.now);
         if self.session.is_down() {
             return;
@@ -693,7 +693,7 @@ impl State {
             return;
         }
         if let Some(tenure) = record.get(&self.keys.tenure) {
-            self.head_start.note_tenure(tenure, now);
+            self.incumbent.note_tenure(tenure, now);
         }
         let leader = record.get(&self.keys.leader);
         *vacant_since = if leader.is_some() { None } else { vacant_since.or(Some(now)) };
@@ -878,7 +878,7 @@ impl State {
     }
 
     fn favourite(&self) -> Option<Favourite> {
-        self.head_start.favourite(&self.node, self.open_since()?)
+        self.incumbent.favourite(&self.node, self.open_since()?)
     }
 
     /// When this candidate may try, by its rank. `None` without a vacancy, or if it cannot lead.

@@ -69,7 +69,7 @@ impl AfterOutage {
         let mut standbys = Vec::new();
         for node in STANDBYS {
             let node = cx.mortal_node(node).await;
-            // Their rank is better, so only the head start can hold them back.
+            // Their rank is better, so only the preference for the former leader can hold them back.
             let campaign = campaign(&node, 1);
             standbys.push((node, campaign));
         }
@@ -101,7 +101,7 @@ async fn the_former_leader_leads_again_although_it_reconnects_last(cx: Context) 
     cx.until("a node leads", 40, async || again.is_finished() || nodes.has_new_leader()).await;
     if nodes.has_new_leader() {
         assert!(since.elapsed() > Duration::from_secs(3), "a standby has not waited");
-        timed_out("the former leader has missed its head start");
+        timed_out("the former leader has returned too late to be preferred");
     }
 }
 

@@ -15,7 +15,7 @@ const WHERE_THE_STORE_CHOOSES: u32 = 1;
 const WHERE_WORKERS_CHOOSE: u32 = 24;
 
 /// A worker whose attempts have failed leaves delayed items to the others for so long.
-const HEAD_START: Duration = Duration::from_secs(1);
+const DELAY_AFTER_FAILURES: Duration = Duration::from_secs(1);
 
 /// A list of ready items.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,7 +41,8 @@ impl Overtaking {
     ) -> Option<&'a str> {
         let last = taken.filter_map(rank).max()?;
         let is_passed = |waiting: &Waiting<'_>| {
-            let margin = 2 * WALL_CLOCKS + if waiting.is_delayed { HEAD_START } else { Duration::ZERO };
+            let margin =
+                2 * WALL_CLOCKS + if waiting.is_delayed { DELAY_AFTER_FAILURES } else { Duration::ZERO };
             let is_due = |time: u64| (time * 1_000_000).saturating_sub(nanos(EPOCH)) + nanos(margin) < now;
             rank(waiting.list).is_some_and(|rank| rank < last && is_due(rank.1))
         };

@@ -120,17 +120,17 @@ impl Claiming {
         self.claimer.take_with_settlements(&mut finishing.settler, core, context)
     }
 
-    /// A worker that gives the others a head start on delayed items acts as if its wall clock were behind.
+    /// A worker that leaves delayed items to the others acts as if its wall clock were behind.
     fn for_claimer<'a>(&self, core: &Core, context: &Context<'a>) -> Context<'a> {
-        let head_start = core.fitness.head_start(&core.workers, context.now);
-        if head_start.is_zero() || self.claimer.has_caller_that_polls() {
+        let delay = core.fitness.claim_delay(&core.workers, context.now);
+        if delay.is_zero() || self.claimer.has_caller_that_polls() {
             return *context;
         }
-        Context { wall: context.wall.saturating_sub(head_start), ..*context }
+        Context { wall: context.wall.saturating_sub(delay), ..*context }
     }
 
     fn may_claim(&self, core: &Core, finishing: &Finishing) -> bool {
-        !self.is_asleep(core) && !finishing.gives_head_start()
+        !self.is_asleep(core) && !finishing.delays_claims()
     }
 
     pub(super) fn on_reply(

@@ -3,7 +3,7 @@
 //! Each of them announces in its worker entry how many it keeps, and how many it may. Its *share* of
 //! all kept items is in proportion to the second number. If some worker is more than a tenth off
 //! its share, those above theirs give the surplus back, each item shortly before its next poll. They
-//! also give those far below theirs a head start on each claim.
+//! also delay each claim, so that those far below their share claim first.
 //!
 //! A worker whose polls fail keeps nothing, so it would always lack its share. It calls itself busy
 //! instead. Now and then it asks for a share of about three items, to see whether it has recovered.
@@ -31,7 +31,7 @@ const ANNOUNCE: Duration = Duration::from_secs(10);
 /// A worker that was busy is offered no items for this long.
 const BUSY_FOR: Duration = Duration::from_secs(5);
 /// How long a worker that has its share leaves new items to one that does not.
-const HEAD_START: Duration = Duration::from_millis(500);
+const BALANCING_DELAY: Duration = Duration::from_millis(500);
 /// A worker is offered no items after this many polls have failed in a row.
 const FAILURES: u32 = 3;
 /// The share for a trial. A lack of one item moves nothing, and shares are rounded down.
@@ -75,7 +75,7 @@ enum Role {
 enum Gate {
     #[default]
     Open,
-    /// The claimer has found nothing. The next item begins a head start.
+    /// The claimer has found nothing. The next item begins the balancing delay.
     Armed,
     ClosedUntil(Instant),
 }
@@ -90,12 +90,12 @@ impl Balance {
         Some(until)
     }
 
-    /// After a head start, the worker claims until nothing is left. So a backlog is not slowed down.
+    /// After the delay, the worker claims until nothing is left. So a backlog is not slowed down.
     pub(crate) fn tick(&mut self, claimer: &Claimer, is_asleep: impl Fn() -> bool, now: Instant) {
         self.gate = match self.gate {
             _ if self.mode == Mode::Even || claimer.has_non_blocking() => Gate::Open,
             _ if claimer.is_waiting() || is_asleep() => Gate::Armed,
-            Gate::Armed => Gate::ClosedUntil(now + HEAD_START),
+            Gate::Armed => Gate::ClosedUntil(now + BALANCING_DELAY),
             Gate::ClosedUntil(until) if until <= now => Gate::Open,
             gate => gate,
         };

@@ -116,7 +116,7 @@ impl Finishing {
     }
 
     /// Whether this process leaves new items to the workers that keep fewer, for the moment.
-    pub(super) fn gives_head_start(&self) -> bool {
+    pub(super) fn delays_claims(&self) -> bool {
         !self.keeper.balance.may_claim()
     }
 

@@ -52,7 +52,7 @@ const CRASHES_WITHIN: Duration = Duration::from_secs(10 * 60);
 /// How long the other workers have to answer that they serve, once a worker has learned of a crash.
 const ANSWER_TIME: Duration = Duration::from_secs(1);
 /// How much later than the others a worker with failures claims a delayed item.
-const HEAD_START: Duration = Duration::from_secs(1);
+const DELAY_AFTER_FAILURES: Duration = Duration::from_secs(1);
 /// It does that for so long after a failure. Then a tracker asks for a trial, which it has to win.
 pub(crate) const TRIAL_AFTER: Duration = Duration::from_secs(15);
 /// A worker says that it is failing for this long after a failure. It may get no further item.
@@ -314,7 +314,7 @@ impl Fitness {
     }
 
     /// For how long it leaves a delayed item that is due to the other `workers`.
-    pub(crate) fn head_start(&self, workers: &Workers, now: Instant) -> Duration {
+    pub(crate) fn claim_delay(&self, workers: &Workers, now: Instant) -> Duration {
         let has_failures = self.failed_in_a_row(2).is_some_and(|at| now < at + TRIAL_AFTER);
         let all_fail = self.errors.is_complete() && self.others.serve_with_crashes.is_none();
         if has_failures
@@ -322,7 +322,7 @@ impl Fitness {
             && workers.claimers().nth(1).is_some()
             && !planted(Bug::SickWorkerWinsRetries)
         {
-            HEAD_START
+            DELAY_AFTER_FAILURES
         } else {
             Duration::ZERO
         }

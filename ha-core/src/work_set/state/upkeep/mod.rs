@@ -35,7 +35,7 @@ use crate::time::Instant;
 pub(super) struct Upkeep {
     rescuer: Rescuer,
     /// After an outage, the other workers get until this time to return and store their results.
-    head_start_ends: Option<Instant>,
+    others_return_by: Option<Instant>,
     recheck: Recheck,
     pub(super) cleaner: Cleaner,
     dead_retention: DeadRetention,
@@ -70,7 +70,7 @@ pub(crate) enum Step {
 impl Upkeep {
     /// Whether a rescue may be about to make items ready.
     pub(super) fn expects_items(&self) -> bool {
-        self.rescuer.may_find_claims() && (self.head_start_ends.is_none() || self.rescuer.includes_own())
+        self.rescuer.may_find_claims() && (self.others_return_by.is_none() || self.rescuer.includes_own())
     }
 
     pub(super) fn on_session_up(&mut self) {
@@ -95,7 +95,7 @@ impl Upkeep {
     }
 
     pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
-        self.head_start_ends = core.outage.map(Outage::others_return_by).filter(|end| now < *end);
+        self.others_return_by = core.outage.map(Outage::others_return_by).filter(|end| now < *end);
         core.outlived.tick(now);
         if self.rescuer.vigil.tick(now) {
             self.rescuer.restart();
@@ -115,7 +115,7 @@ impl Upkeep {
         match task {
             Task::Rescue => {
                 // A worker that is asleep leaves dead workers to the dispatchers, until it is woken.
-                let waits = claiming.is_asleep(core) || self.head_start_ends.is_some();
+                let waits = claiming.is_asleep(core) || self.others_return_by.is_some();
                 wrap(self.rescuer.next_request(core, waits, context.now), Step::Rescue)
             }
             Task::TellOutlived => wrap(core.outlived.next_request(core.workers.me()), Step::Outlived),
@@ -166,7 +166,7 @@ impl Upkeep {
 
 impl Part for Upkeep {
     fn next_wake(&self, core: &Core) -> Option<Instant> {
-        let of_rescuer = if self.rescuer.may_find_claims() { self.head_start_ends } else { None };
+        let of_rescuer = if self.rescuer.may_find_claims() { self.others_return_by } else { None };
         let timers =
             [self.rescuer.vigil.next_wake(), core.outlived.next_wake(), self.dead_retention.next_wake()];
         timers.into_iter().chain([of_rescuer]).flatten().min()
@@ -182,8 +182,8 @@ impl Part for Upkeep {
     }
 
     fn reset(&mut self, cause: Reset, _: &Core, _: &mut Outputs) {
-        // The retention of dead letters holds no entry of the store, and each tick sets the head start.
-        let Self { rescuer, recheck, cleaner, orphan_letters, dead_retention: _, head_start_ends: _ } = self;
+        // The retention of dead letters holds no entry of the store, and each tick sets `others_return_by`.
+        let Self { rescuer, recheck, cleaner, orphan_letters, dead_retention: _, others_return_by: _ } = self;
         match cause {
             // Their cursors and lists are from the other collections.
             Reset::Collections => {

@@ -1,4 +1,4 @@
-//! The head start of the former leader after an outage of the store.
+//! The preference for the former leader after an outage of the store.
 //!
 //! An outage ends the term of a healthy leader, and the nodes reconnect in any order. A change of the
 //! leader can be expensive, such as the switchover of a database. So a candidate that has had the outage
@@ -12,26 +12,26 @@ use crate::session::Outage;
 use crate::spi::Entry;
 use crate::time::Instant;
 
-/// The head start lasts for this long beyond a hold.
+/// The preference lasts for this long beyond a hold.
 const AFTER_HOLD: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct HeadStart {
+pub(super) struct IncumbentPreference {
     outage: Option<Outage>,
-    /// The end of the latest hold. No node can use its head start before that.
+    /// The end of the latest hold. The former leader cannot return before that.
     hold_until: Option<Instant>,
     /// The latest tenure, and when it was first seen. A store that comes back empty has none.
     tenure: Option<(Entry, Instant)>,
 }
 
-/// Who has the head start.
+/// Which node is preferred.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Favourite {
     ThisNode,
     Another { until: Instant },
 }
 
-impl HeadStart {
+impl IncumbentPreference {
     pub(super) fn note_outage(&mut self, outage: Outage) {
         self.outage = Some(outage);
     }
@@ -46,7 +46,7 @@ impl HeadStart {
         }
     }
 
-    /// Who has a head start in the vacancy that `node` has seen since `vacant_since`.
+    /// Which node is preferred in the vacancy that `node` has seen since `vacant_since`.
     pub(super) fn favourite(&self, node: &Name, vacant_since: Instant) -> Option<Favourite> {
         let outage @ Outage { began, ended } = self.outage?;
         let length = ended.saturating_since(began);
@@ -74,16 +74,16 @@ mod tests {
     }
 
     /// After an outage from 100 to 120, with a term of `a` that was first seen then.
-    fn after_outage(seen_at: u64, is_released: bool) -> HeadStart {
-        let mut head_start = HeadStart::default();
+    fn after_outage(seen_at: u64, is_released: bool) -> IncumbentPreference {
+        let mut incumbent = IncumbentPreference::default();
         let tenure = format!(r#"{{"node":"a","released":{is_released}}}"#);
-        head_start.note_tenure(&crate::fuzz::entry(tenure), at(seen_at));
-        head_start.note_outage(Outage { began: at(100), ended: at(120) });
-        head_start
+        incumbent.note_tenure(&crate::fuzz::entry(tenure), at(seen_at));
+        incumbent.note_outage(Outage { began: at(100), ended: at(120) });
+        incumbent
     }
 
-    fn favourite(head_start: &HeadStart, node: &str, vacant_since: u64) -> Option<Favourite> {
-        head_start.favourite(&Name::internal(node.to_owned()), at(vacant_since))
+    fn favourite(incumbent: &IncumbentPreference, node: &str, vacant_since: u64) -> Option<Favourite> {
+        incumbent.favourite(&Name::internal(node.to_owned()), at(vacant_since))
     }
 
     #[test]
@@ -97,9 +97,9 @@ mod tests {
     }
 
     #[test]
-    fn the_head_start_outlasts_a_hold() {
-        let mut head_start = after_outage(50, false);
-        head_start.note_hold(Some(at(130)));
-        assert_eq!(favourite(&head_start, "b", 120), Some(Favourite::Another { until: at(131) }));
+    fn the_preference_outlasts_a_hold() {
+        let mut incumbent = after_outage(50, false);
+        incumbent.note_hold(Some(at(130)));
+        assert_eq!(favourite(&incumbent, "b", 120), Some(Favourite::Another { until: at(131) }));
     }
 }
