@@ -1,4 +1,4 @@
-//! The log, and the events of a holder without a command. A stalled reader never blocks `hactl`.
+//! The log, and the events of a holder without a command. A reader that hangs never blocks `hactl`.
 //!
 //! A separate thread writes the lines, because the runtime thread has to extend deadlines. The
 //! caller waits briefly for its line, so lines normally stay in order with the output of commands.
@@ -21,7 +21,7 @@ use crate::settings::{Flags, LogForm};
 /// How long the caller waits for its line. It does not wait if an earlier line is pending.
 const PATIENCE: Duration = Duration::from_millis(50);
 
-/// How long exit waits for a reader. A reader that reads nothing for this long counts as stalled.
+/// How long exit waits for a reader. A reader that reads nothing for this long counts as hung.
 const LAST_WORDS: Duration = Duration::from_secs(5);
 
 /// The maximum number of queued lines. Beyond it, the oldest are dropped.
@@ -63,7 +63,7 @@ pub(crate) fn pass_on(bytes: Vec<u8>) {
     drop(ERRORS.enqueue(bytes));
 }
 
-/// Waits until all currently queued lines are written to standard error, or its reader stalls.
+/// Waits until all currently queued lines are written to standard error, or its reader hangs.
 pub(crate) async fn caught_up() {
     ERRORS.caught_up().await;
 }
@@ -89,7 +89,7 @@ struct State {
     /// The total number of lines queued so far.
     queued: u64,
     /// Whether a task has timed out waiting for the line that is being written.
-    is_stalled: bool,
+    is_hung: bool,
 }
 
 impl State {
@@ -105,7 +105,7 @@ impl State {
 impl Queue {
     const fn new(write: fn(&[u8]) -> io::Result<()>) -> Self {
         let state =
-            Mutex::new(State { lines: VecDeque::new(), is_writing: false, queued: 0, is_stalled: false });
+            Mutex::new(State { lines: VecDeque::new(), is_writing: false, queued: 0, is_hung: false });
         Self {
             write,
             state,
@@ -123,7 +123,7 @@ impl Queue {
 
     /// Returns `None` if there is no writer thread and the line was written directly.
     fn enqueue(&'static self, line: Vec<u8>) -> Option<MutexGuard<'static, State>> {
-        let start = || std::thread::Builder::new().name("log".into()).spawn(|| self.drain()).is_ok();
+        let start = || std::thread::Builder::new().name("log".into()).spawn(|| self.write_lines()).is_ok();
         if !self.has_thread.get_or_init(start) {
             (self.write)(&line).ok();
             return None;
@@ -140,19 +140,19 @@ impl Queue {
 
     async fn caught_up(&self) {
         let goal = self.lock().queued;
-        let is_over = |state: &State| state.is_stalled || state.queued - state.unwritten() >= goal;
+        let is_over = |state: &State| state.is_hung || state.queued - state.unwritten() >= goal;
         loop {
             let written = self.line_is_written.notified();
             if is_over(&self.lock()) {
                 return;
             }
             if tokio::time::timeout(LAST_WORDS, written).await.is_err() {
-                self.lock().is_stalled = true;
+                self.lock().is_hung = true;
             }
         }
     }
 
-    fn drain(&self) {
+    fn write_lines(&self) {
         let mut state = self.lock();
         loop {
             let Some(line) = state.lines.pop_front() else {
@@ -166,7 +166,7 @@ impl Queue {
             (self.write)(&line).ok();
             state = self.lock();
             state.is_writing = false;
-            state.is_stalled = false;
+            state.is_hung = false;
             self.line_is_written.notify_waiters();
         }
     }
@@ -197,15 +197,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stalled_reader_gets_the_latest_lines_in_their_order() {
+    fn a_hung_reader_gets_the_latest_lines_in_their_order() {
         static READ: Mutex<Vec<usize>> = Mutex::new(Vec::new());
         static QUEUE: Queue = Queue::new(|line| {
             READ.lock().unwrap().push(line.len());
             Ok(())
         });
-        let stalled = READ.lock().unwrap();
+        let hung = READ.lock().unwrap();
         (0..2 * BACKLOG).for_each(|length| QUEUE.push(vec![0; length]));
-        drop(stalled);
+        drop(hung);
         QUEUE.wait(QUEUE.lock(), Duration::from_secs(60));
         let read = READ.lock().unwrap();
         assert!(read.len() <= BACKLOG + 1 && read.ends_with(&Vec::from_iter(BACKLOG..2 * BACKLOG)));

@@ -167,7 +167,7 @@ fn deliver_grant(engine: &Arc<Engine<State>>, elected: Elected, life: Option<&Ar
     };
     let stamp = elected.stamp.clone();
     let grant = Grant::new(engine.callers.office, engine.name().clone(), stamp, Arc::clone(life));
-    let grant = if elected.candidacy.drains_at_shutdown { grant.lasting().let_finish() } else { grant };
+    let grant = if elected.candidacy.winds_down_at_shutdown { grant.lasting().let_finish() } else { grant };
     begin_term(&Office::OneStore(Arc::clone(engine)), elected, grant);
 }
 

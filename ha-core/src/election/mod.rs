@@ -173,7 +173,7 @@ impl Election {
     /// Default: a shutdown ends the grant at once.
     #[must_use]
     pub fn drain_at_shutdown(mut self) -> Self {
-        self.candidacy.drains_at_shutdown = true;
+        self.candidacy.winds_down_at_shutdown = true;
         self
     }
 

@@ -78,7 +78,7 @@ pub(super) struct Candidacy {
     pub(super) address: Option<String>,
     pub(super) preempt: bool,
     pub(super) note: Note,
-    pub(super) drains_at_shutdown: bool,
+    pub(super) winds_down_at_shutdown: bool,
     /// The heartbeats that count during the term.
     pub(super) heartbeats: Heartbeats,
 }
@@ -91,7 +91,7 @@ impl Default for Candidacy {
             address: None,
             preempt: true,
             note: Note::default(),
-            drains_at_shutdown: false,
+            winds_down_at_shutdown: false,
             heartbeats: Heartbeats::default(),
         }
     }

@@ -143,24 +143,24 @@ impl<D: Driver> Engine<D> {
         {
             let mut cell = lock(&self.cell);
             cell.queue.push_back(item);
-            if cell.draining {
+            if cell.is_running {
                 return;
             }
-            cell.draining = true;
+            cell.is_running = true;
         }
-        self.drain();
+        self.run_queue();
     }
 
     /// Runs the machine until the queue is empty. The cell is unlocked while outputs are carried
     /// out, because they can feed further items.
-    fn drain(self: &Arc<Self>) {
+    fn run_queue(self: &Arc<Self>) {
         let _guard = ShutDownOnPanic::new(&self.shared);
         let mut out = Vec::new();
         loop {
             let (life, lineage) = {
                 let mut cell = lock(&self.cell);
                 let Some(item) = cell.queue.pop_front() else {
-                    cell.draining = false;
+                    cell.is_running = false;
                     let idle = cell.machine.is_idle();
                     let linger = cell.linger(&self.shared);
                     drop(cell);
@@ -168,7 +168,7 @@ impl<D: Driver> Engine<D> {
                         Linger::Until(at) => self.arm(at),
                         Linger::No(itself) => drop(itself),
                     }
-                    self.shared.on_drained(idle);
+                    self.shared.on_work_done(idle);
                     return;
                 };
                 cell.take(item, &self.shared, &mut out);
@@ -382,8 +382,8 @@ impl<D: Driver> fmt::Debug for Engine<D> {
 struct Cell<D: Driver> {
     machine: D,
     queue: VecDeque<Item<D::Request>>,
-    /// Whether a thread runs [`Engine::drain`].
-    draining: bool,
+    /// Whether a thread runs [`Engine::run_queue`].
+    is_running: bool,
     life: Option<Arc<Lifetime>>,
     /// The number of the latest session that the machine knows.
     epoch: u64,
@@ -403,7 +403,7 @@ impl<D: Driver> Cell<D> {
         Self {
             machine,
             queue: VecDeque::new(),
-            draining: false,
+            is_running: false,
             life: None,
             epoch: 0,
             lineage: Lineage::default(),

@@ -32,7 +32,7 @@ use crate::visible::{Visible, first_few};
 
 /// The back-off after a campaign for assignor has failed.
 const CAMPAIGN_BACK_OFF: Duration = Duration::from_secs(1);
-/// Work that is dropped at the end of its drain time takes a moment to end.
+/// Work that is dropped at the end of its wind-down time takes a moment to end.
 const OVERDUE_MARGIN: Duration = Duration::from_secs(1);
 
 // The owner ---------------------------------------------------------------------------------------
@@ -99,9 +99,9 @@ impl OwnerCallers {
         self.offers.read(|offers| offers.standby.clone())
     }
 
-    fn revoke(&self, shared: &Shared, partition: u32, token: u64, drain: Duration) {
+    fn revoke(&self, shared: &Shared, partition: u32, token: u64, wind_down: Duration) {
         if let Some(held) = lock(&self.held).get(&partition).filter(|held| held.token == token) {
-            held.partition.revoke(shared.runtime().now(), drain);
+            held.partition.revoke(shared.runtime().now(), wind_down);
         }
     }
 
@@ -149,8 +149,8 @@ impl Driver for FencedOwner {
         match delivery {
             // It comes again with its mark.
             Delivery::Start(_) => {}
-            Delivery::Revoke { partition, token, drain } => {
-                callers.revoke(shared, partition, token, drain);
+            Delivery::Revoke { partition, token, wind_down } => {
+                callers.revoke(shared, partition, token, wind_down);
                 callers.withdraw(partition);
             }
             Delivery::Removed { partition, token } => callers.mark_removed(partition, token),
@@ -176,7 +176,7 @@ impl Driver for FencedOwner {
 
     fn overdue_work(callers: &OwnerCallers, now: Instant) -> Option<String> {
         let is_overdue =
-            |it: &&Partition| it.drain_until().is_some_and(|until| until + OVERDUE_MARGIN <= now);
+            |it: &&Partition| it.wind_down_until().is_some_and(|until| until + OVERDUE_MARGIN <= now);
         let held = lock(&callers.held);
         let overdue = held.values().map(|held| &held.partition).filter(is_overdue);
         let names = Vec::from_iter(overdue.map(ToString::to_string));
@@ -192,7 +192,7 @@ impl Driver for FencedOwner {
 
 /// Makes the grant of a partition, and offers the partition to the service.
 fn offer(engine: &Arc<Engine<FencedOwner>>, life: Option<&Arc<Lifetime>>, start: Start, mark: Stamp) {
-    let Start { partition, name: own_name, token, member, drains_at_shutdown } = start;
+    let Start { partition, name: own_name, token, member, winds_down_at_shutdown } = start;
     let Some(life) = life.filter(|life| life.is_valid()) else {
         return engine.request(Request::Stopped { partition, token });
     };
@@ -200,7 +200,7 @@ fn offer(engine: &Arc<Engine<FencedOwner>>, life: Option<&Arc<Lifetime>>, start:
     let name = engine.name();
     let fence = (Guard::Held(member), Some(Guard::Held(mark)));
     let grant = Grant::numbered("partition", name.clone(), token, fence, Arc::clone(life));
-    let grant = if drains_at_shutdown { grant.lasting().let_finish() } else { grant };
+    let grant = if winds_down_at_shutdown { grant.lasting().let_finish() } else { grant };
     let handle = Partition::new(partition, own_name);
     let grant = grant.covering(|| Part::Named(handle.name().to_owned()));
     log::debug!(partitions = %Visible(name), partition, token = %grant.token(), "assigned");

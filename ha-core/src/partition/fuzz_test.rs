@@ -43,7 +43,7 @@ fn an_assignment_is_read_back_also_after_a_mutation() {
             seq: random.number(),
             profile: random.bytes(),
             keep_ms: random.number(),
-            drain_ms: random.number(),
+            wind_down_ms: random.number(),
             evicted: random.flag(),
             granted: random.list(3, |random| Granted { token: random.number(), set: set(random) }),
             revoked: random.list(3, |random| Revoked {

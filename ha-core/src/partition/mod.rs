@@ -163,7 +163,7 @@ impl Partitions {
         });
         let group = Group::of(Kind::Partitions, "partition view", shared, name.clone(), acks);
         let policy = Policy {
-            drain: Self::DRAIN,
+            wind_down: Self::DRAIN,
             overdue: DrainPolicy::default(),
             keep_for: Duration::ZERO,
             min_members: 1,
@@ -201,7 +201,7 @@ impl Partitions {
     /// Sets how long a revoked partition may take to stop, and what happens if it takes longer.
     /// Default: [`DRAIN`](Self::DRAIN), then [`Wait`](DrainPolicy::Wait).
     pub fn drain(mut self, within: Duration, overdue: DrainPolicy) -> Self {
-        self.policy.drain = within;
+        self.policy.wind_down = within;
         self.policy.overdue = overdue;
         self
     }
@@ -214,7 +214,7 @@ impl Partitions {
     ///
     /// Default: a shutdown ends the grants at once.
     pub fn drain_at_shutdown(mut self) -> Self {
-        self.options.drains_at_shutdown = true;
+        self.options.winds_down_at_shutdown = true;
         self
     }
 
@@ -337,7 +337,7 @@ impl Partitions {
         let earlier = FailureLog::new(&self.shared, Kind::Partitions, self.name()).recall().await.pop();
         self.follow_membership();
         let membership = self.group.join(self.profile.clone()).await?;
-        self.group.linger(self.options.drains_at_shutdown);
+        self.group.linger(self.options.winds_down_at_shutdown);
         self.engine.request(Request::Begin(Options { earlier, ..self.options.clone() }));
         let scheme = self.options.scheme;
         let stop = CancellationToken::new();

@@ -70,7 +70,7 @@ pub(super) struct Options {
     pub(super) shrinks: bool,
     pub(super) replaces: String,
     pub(super) rebalance_after: Duration,
-    pub(super) drains_at_shutdown: bool,
+    pub(super) winds_down_at_shutdown: bool,
     pub(super) min_members: u32,
     /// The failures of the earlier processes of this node.
     pub(super) earlier: Option<Memo>,
@@ -104,11 +104,11 @@ pub(super) enum Request {
 #[derive(Debug)]
 pub(super) enum Delivery {
     Start(Start),
-    /// The service has to stop the partition within `drain`. The grant stays valid.
+    /// The service has to stop the partition within `wind_down`. The grant stays valid.
     Revoke {
         partition: u32,
         token: u64,
-        drain: Duration,
+        wind_down: Duration,
     },
     /// The name of the partition is no longer in the list. This comes before its `Revoke`, or after it.
     Removed {
@@ -147,7 +147,7 @@ pub(super) struct Start {
     pub(super) token: u64,
     /// The member entry, which the fence of the grant checks too.
     pub(super) member: Stamp,
-    pub(super) drains_at_shutdown: bool,
+    pub(super) winds_down_at_shutdown: bool,
 }
 
 type Outputs = Vec<Output<Delivery>>;
@@ -195,12 +195,12 @@ enum Intent {
     Leave,
     /// The same, because of a shutdown. The acknowledgement announces that, and the grants outlast the
     /// closing of the session.
-    Drain,
+    WindDown,
 }
 
 impl Intent {
     fn is_leaving(self) -> bool {
-        matches!(self, Self::Leave | Self::Drain)
+        matches!(self, Self::Leave | Self::WindDown)
     }
 }
 
@@ -209,8 +209,8 @@ impl Intent {
 enum AtShutdown {
     /// It ends their grants at once.
     Stop,
-    /// It revokes them, and gives them their drain time.
-    Drain,
+    /// It revokes them, and gives them their wind-down time.
+    WindDown,
 }
 
 /// A restart that the assignor has yet to store.
@@ -444,7 +444,7 @@ impl OwnerState {
             shrinks,
             replaces,
             rebalance_after,
-            drains_at_shutdown,
+            winds_down_at_shutdown,
             min_members,
             earlier,
         } = options;
@@ -463,13 +463,13 @@ impl OwnerState {
             ..Ack::default()
         };
         self.failures = earlier.map_or_else(Failures::default, |memo| Failures::resumed(&memo, now));
-        self.at_shutdown = if drains_at_shutdown { AtShutdown::Drain } else { AtShutdown::Stop };
+        self.at_shutdown = if winds_down_at_shutdown { AtShutdown::WindDown } else { AtShutdown::Stop };
     }
 
     fn on_shutdown(&mut self) {
         self.settles_at = None;
-        if self.at_shutdown == AtShutdown::Drain && !self.runs.is_empty() {
-            self.intent = Intent::Drain;
+        if self.at_shutdown == AtShutdown::WindDown && !self.runs.is_empty() {
+            self.intent = Intent::WindDown;
         } else if self.intent == Intent::Own {
             self.intent = Intent::None;
         }
@@ -510,7 +510,7 @@ impl OwnerState {
     fn must_stop(&self) -> bool {
         let is_gone = |member: &Stamp| self.entered.as_ref().is_none_or(|it| !it.is_same_incarnation(member));
         let is_removed = self.member.as_ref().is_some_and(is_gone) && !self.intent.is_leaving();
-        let is_closing = self.session.is_closing() && self.intent != Intent::Drain;
+        let is_closing = self.session.is_closing() && self.intent != Intent::WindDown;
         is_closing || self.record.is_evicted() || is_removed
     }
 
@@ -571,13 +571,13 @@ impl OwnerState {
             self.failures.on_started(partition, &identity, now);
             self.runs.start(partition, token, identity);
             let member = member.clone();
-            let drains_at_shutdown = self.at_shutdown == AtShutdown::Drain;
+            let winds_down_at_shutdown = self.at_shutdown == AtShutdown::WindDown;
             out.push(Output::Deliver(Delivery::Start(Start {
                 partition,
                 name,
                 token,
                 member,
-                drains_at_shutdown,
+                winds_down_at_shutdown,
             })));
         }
     }
@@ -673,7 +673,7 @@ impl OwnerState {
     /// assignor waits for that, so the start of a numbered partition costs no write.
     fn next_ack(&self, stored: &Ack) -> Ack {
         let Ack { seq, except, void, .. } = self.answer_to_record(stored).unwrap_or_else(|| stored.clone());
-        let stage = if self.intent == Intent::Drain { Stage::Leaving } else { self.settings.stage };
+        let stage = if self.intent == Intent::WindDown { Stage::Leaving } else { self.settings.stage };
         Ack { seq, except, void, stage, ..self.settings.clone() }
     }
 

@@ -356,7 +356,7 @@ pub struct Partition {
     id: u32,
     name: Name,
     revoked: CancellationToken,
-    drain_until: Arc<OnceLock<Instant>>,
+    wind_down_until: Arc<OnceLock<Instant>>,
     is_removed: Arc<AtomicBool>,
 }
 
@@ -367,7 +367,7 @@ impl Partition {
             id,
             name,
             revoked: CancellationToken::new(),
-            drain_until: Arc::default(),
+            wind_down_until: Arc::default(),
             is_removed: Arc::default(),
         }
     }
@@ -429,13 +429,13 @@ impl Partition {
         self.is_removed.store(true, Ordering::Release);
     }
 
-    /// When the drain time ends; `None` until the partition is revoked.
-    pub(super) fn drain_until(&self) -> Option<Instant> {
-        self.drain_until.get().copied()
+    /// When the wind-down time ends; `None` until the partition is revoked.
+    pub(super) fn wind_down_until(&self) -> Option<Instant> {
+        self.wind_down_until.get().copied()
     }
 
-    pub(super) fn revoke(&self, now: Instant, drain: Duration) {
-        self.drain_until.get_or_init(|| now + drain);
+    pub(super) fn revoke(&self, now: Instant, wind_down: Duration) {
+        self.wind_down_until.get_or_init(|| now + wind_down);
         self.revoked.cancel();
     }
 }

@@ -187,7 +187,7 @@ pub(super) struct Assigned {
     /// How long the partitions wait for a restart of the node once the member is gone.
     pub(super) keep_ms: u64,
     /// How long the member may take to stop a revoked partition.
-    pub(super) drain_ms: u64,
+    pub(super) wind_down_ms: u64,
     /// The member has to end all of its grants at once.
     pub(super) evicted: bool,
     pub(super) granted: Vec<Granted>,
@@ -204,7 +204,7 @@ pub(super) struct Assigned {
 impl Assigned {
     pub(super) fn encode(&self) -> Bytes {
         let mut out = Writer::default();
-        for number in [FORMAT, self.seq, self.keep_ms, self.drain_ms, u64::from(self.evicted)] {
+        for number in [FORMAT, self.seq, self.keep_ms, self.wind_down_ms, u64::from(self.evicted)] {
             out.number(number);
         }
         out.bytes(&self.profile);
@@ -267,10 +267,11 @@ impl Assigned {
         }
         let seq = from.number()?;
         let keep_ms = from.number()?;
-        let drain_ms = from.number()?;
+        let wind_down_ms = from.number()?;
         let evicted = from.number()?;
         let profile = from.bytes()?.to_vec();
-        let mut record = Self { seq, profile, keep_ms, drain_ms, evicted: evicted != 0, ..Self::default() };
+        let mut record =
+            Self { seq, profile, keep_ms, wind_down_ms, evicted: evicted != 0, ..Self::default() };
         // A few bytes can stand for all partitions, and a record can have thousands of sets. Each
         // partition is in at most one of them, so the sets share one limit.
         let mut left = MAX_PARTITIONS as usize;
@@ -526,7 +527,7 @@ mod tests {
             seq: 900,
             profile: b"{}".to_vec(),
             keep_ms: 1,
-            drain_ms: 2,
+            wind_down_ms: 2,
             evicted: true,
             granted: vec![Granted { token: 7, set: vec![0, 2] }, Granted { token: 900, set: vec![9] }],
             revoked: vec![Revoked { step: 899, set: vec![3], at_ms: 0 }],

@@ -249,7 +249,7 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Runs `work` until it ends, its drain time is over, or the grant is lost. In each case the
+    /// Runs `work` until it ends, its wind-down time is over, or the grant is lost. In each case the
     /// work is dropped before this returns.
     async fn guarded(
         &self,
@@ -259,7 +259,7 @@ impl Supervisor<'_> {
         let overdue = async {
             owned.revoked().await;
             let runtime = for_deadlines(self.shared.runtime());
-            runtime.sleep_until(owned.partition().drain_until().unwrap_or_else(|| runtime.now())).await;
+            runtime.sleep_until(owned.partition().wind_down_until().unwrap_or_else(|| runtime.now())).await;
         };
         let what = format!("partition {} of \"{}\"", owned.partition(), owned.name());
         let ended = tokio::select! {

@@ -43,7 +43,7 @@ pub(super) struct Holder {
     /// The node that the profile names.
     node: Option<String>,
     pub(super) keep_ms: u64,
-    pub(super) drain_ms: u64,
+    pub(super) wind_down_ms: u64,
     pub(super) evicted: bool,
     pub(super) standby: Vec<u32>,
     /// The partitions in its record, granted or revoked.
@@ -157,7 +157,7 @@ impl Table {
                 profile: Vec::new(),
                 node: None,
                 keep_ms: 0,
-                drain_ms: 0,
+                wind_down_ms: 0,
                 evicted: false,
                 standby: Vec::new(),
                 partitions: BTreeSet::new(),
@@ -442,7 +442,7 @@ impl Table {
             seq,
             profile: holder.profile.clone(),
             keep_ms: holder.keep_ms,
-            drain_ms: holder.drain_ms,
+            wind_down_ms: holder.wind_down_ms,
             evicted: holder.evicted,
             granted: granted.into_iter().map(|(token, set)| Granted { token, set }).collect(),
             revoked: revoked
@@ -484,7 +484,7 @@ impl Holder {
         self.removed = record.removed.iter().copied().collect();
         self.set_profile(&record.profile);
         self.keep_ms = record.keep_ms;
-        self.drain_ms = record.drain_ms;
+        self.wind_down_ms = record.wind_down_ms;
         self.evicted = record.evicted;
         self.standby.clone_from(&record.standby);
         self.names.clone_from(&record.names);

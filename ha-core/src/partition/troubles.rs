@@ -12,8 +12,8 @@ use super::record::{Ack, Assigned};
 use crate::defects::{Bug, planted};
 use crate::time::Timestamp;
 
-/// A revocation is overdue this long after its drain time. The margin is for clocks that differ.
-const DRAIN_MARGIN: Duration = Duration::from_secs(5);
+/// A revocation is overdue this long after its wind-down time. The margin is for clocks that differ.
+const WIND_DOWN_MARGIN: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Troubles {
@@ -117,7 +117,7 @@ impl Troubles {
         let mut overdue = OfNode { node: node.clone(), ..OfNode::default() };
         for revoked in &record.revoked {
             let since = Timestamp::from_millis(revoked.at_ms);
-            let allowed = Duration::from_millis(record.drain_ms).saturating_add(DRAIN_MARGIN);
+            let allowed = Duration::from_millis(record.wind_down_ms).saturating_add(WIND_DOWN_MARGIN);
             let is_overdue = revoked.at_ms > 0 && now.saturating_since(since) >= allowed;
             for &partition in &revoked.set {
                 match ack {

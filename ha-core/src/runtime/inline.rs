@@ -18,7 +18,7 @@
 //! tasks at once. Waking another thread may preempt it, which costs more than the answer did. So it
 //! queues the wakers until it has nothing else to do. The first woken task wakes the rest, which
 //! mostly share its runtime, where a wake is cheap. This is safe because that help is optional: the
-//! I/O thread drains the queue itself, even when it ends.
+//! I/O thread empties the queue itself, even when it ends.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -186,7 +186,7 @@ fn due_wakers() -> MutexGuard<'static, VecDeque<Waker>> {
 }
 
 thread_local! {
-    /// Notifies the task that drains [`DueWakers`]. It is set only on an I/O thread.
+    /// Notifies the task that empties [`DueWakers`]. It is set only on an I/O thread.
     static NOTIFIER: RefCell<Option<Arc<Notify>>> = const { RefCell::new(None) };
 }
 
@@ -227,10 +227,10 @@ fn wake_now(waker: Waker) {
     }
 }
 
-/// Drains [`DueWakers`] for as long as this I/O thread runs.
+/// Empties [`DueWakers`] for as long as this I/O thread runs.
 pub(super) async fn serve_wakes() {
     let notifier = Arc::new(Notify::new());
-    let _guard = DrainOnDrop;
+    let _guard = WakeOnDrop;
     // Create the queue at the start, because a fork must not inherit it half-initialised.
     drop(due_wakers());
     NOTIFIER.set(Some(Arc::clone(&notifier)));
@@ -241,9 +241,9 @@ pub(super) async fn serve_wakes() {
 }
 
 /// Wakes the remaining tasks when the I/O thread or its runtime ends.
-struct DrainOnDrop;
+struct WakeOnDrop;
 
-impl Drop for DrainOnDrop {
+impl Drop for WakeOnDrop {
     fn drop(&mut self) {
         NOTIFIER.set(None);
         while wake_others() {}

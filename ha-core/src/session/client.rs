@@ -230,6 +230,6 @@ impl Work {
 impl Drop for Work {
     fn drop(&mut self) {
         let is_last = self.client.under_way.fetch_sub(1, Ordering::AcqRel) == 1;
-        self.client.shared.on_drained(is_last);
+        self.client.shared.on_work_done(is_last);
     }
 }

@@ -615,7 +615,7 @@ impl Shared {
         self.closed.run_until_cancelled(self.runners.until_empty()).await;
     }
 
-    pub(crate) fn on_drained(&self, idle: bool) {
+    pub(crate) fn on_work_done(&self, idle: bool) {
         if idle && self.is_closing() {
             self.control(Control::Idle);
         }

@@ -99,7 +99,7 @@ struct Closing {
 enum Ended {
     Lost(LossReason),
     /// A shutdown has released everything, or its deadline has passed.
-    Drained {
+    ShutDown {
         complete: bool,
     },
     /// Another process has the name of this node.
@@ -166,7 +166,7 @@ impl Supervisor {
                     }
                     break;
                 }
-                Ok(Some(drained)) => complete = drained,
+                Ok(Some(is_released)) => complete = is_released,
                 // An observer is often an operator's command, which should rather fail in time.
                 Err(error) if format::awaits_move(&error) && !self.shared.identity().observer => {
                     self.await_move(&error).await;
@@ -241,7 +241,7 @@ impl Supervisor {
         self.shared.runtime().now()
     }
 
-    /// Keeps a session until it is lost or drained, then ends it. Returns whether everything was
+    /// Keeps a session until it is lost or shut down, then ends it. Returns whether everything was
     /// released.
     async fn keep(&mut self, mut keepalive: Keepalive) -> Result<bool, Error> {
         if let Some(validity) = keepalive.validity {
@@ -250,7 +250,7 @@ impl Supervisor {
         let ended = self.renew_until_ended(&mut keepalive).await;
         let (reason, kept) = match ended {
             Ended::Lost(reason) => (reason, Ok(true)),
-            Ended::Drained { complete } => (LossReason::Shutdown, Ok(complete)),
+            Ended::ShutDown { complete } => (LossReason::Shutdown, Ok(complete)),
             // Any grant of this session dates from before the store lost the registration.
             Ended::Refused(error) => (LossReason::Forgotten, Err(error)),
         };
@@ -322,11 +322,11 @@ impl Supervisor {
             self.shared.begin_closing();
         }
         if self.shared.is_idle() {
-            return ControlFlow::Break(Ended::Drained { complete: true });
+            return ControlFlow::Break(Ended::ShutDown { complete: true });
         }
         if now >= closing.deadline {
             closing.unreleased = self.shared.unreleased();
-            return ControlFlow::Break(Ended::Drained { complete: false });
+            return ControlFlow::Break(Ended::ShutDown { complete: false });
         }
         ControlFlow::Continue(Some(closing.deadline))
     }

@@ -110,7 +110,7 @@ fn no_more_permits_than_there_are_in_random_histories_with_long_queues() {
             let is_mirror = |target: &&WatchTarget| matches!(target, WatchTarget::Collection(_));
             mirrored += world.processes[0].watched().iter().filter(|it| is_mirror(it)).count();
         }
-        world.drain();
+        world.run_to_end();
     }
     assert!(mirrored > 300, "only {mirrored} samples had a mirror");
 }

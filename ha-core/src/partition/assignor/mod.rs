@@ -72,7 +72,7 @@ const CORRUPT_BACK_OFF: Duration = Duration::from_secs(1);
 /// The options by which a process assigns. [`Partitions`](super::Partitions) explains each.
 #[derive(Clone, Debug)]
 pub(super) struct Policy {
-    pub(super) drain: Duration,
+    pub(super) wind_down: Duration,
     pub(super) overdue: DrainPolicy,
     pub(super) keep_for: Duration,
     pub(super) min_members: usize,

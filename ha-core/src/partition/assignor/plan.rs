@@ -268,9 +268,9 @@ fn beside_bad_partitions(seat: Seat, health: &Health, bad: &BTreeSet<u32>) -> Se
     }
 }
 
-/// The partitions that `holder` has not stopped within its drain time.
+/// The partitions that `holder` has not stopped within its wind-down time.
 fn overdue(holder: &Holder, ack: &Ack, table: &Table, waits: &Waits, now: Instant) -> Vec<u32> {
-    if !waits.has_drains() {
+    if !waits.has_wind_downs() {
         return Vec::new();
     }
     let is_overdue = |partition: &u32| {

@@ -240,7 +240,7 @@ impl Step<'_> {
             by_profile = holder.growth_by(entry.value());
             holder.set_profile(entry.value());
         }
-        holder.drain_ms = millis(self.policy.drain);
+        holder.wind_down_ms = millis(self.policy.wind_down);
         holder.keep_ms = holder.keep_ms.max(millis(self.policy.keep_for));
         self.table.grant(partition, index);
         self.room.count_grant(index, partition, by_profile, self.table);

@@ -8,8 +8,8 @@ use crate::names::Name;
 use crate::partition::table::{Holder, Table};
 use crate::time::Instant;
 
-/// How long the assignor waits beyond the drain time, so that an acknowledgement can arrive.
-const DRAIN_GRACE: Duration = Duration::from_millis(50);
+/// How long the assignor waits beyond the wind-down time, so that an acknowledgement can arrive.
+const WIND_DOWN_GRACE: Duration = Duration::from_millis(50);
 
 /// Since when the assignor waits for restarts and for drains. Wall clocks decide nothing, so each
 /// assignor counts from the moment at which it first sees a wait.
@@ -18,7 +18,7 @@ pub(super) struct Waits {
     /// Since when each member that has partitions is gone.
     gone: BTreeMap<Name, Instant>,
     /// Since when each member drains the partitions that one step has revoked.
-    draining: BTreeMap<(Name, u64), Instant>,
+    winding_down: BTreeMap<(Name, u64), Instant>,
 }
 
 impl Waits {
@@ -33,20 +33,20 @@ impl Waits {
         for placement in table.placements().iter().flatten() {
             let Some(step) = placement.revoked_in else { continue };
             let key = (table.holders[placement.holder].member.clone(), step);
-            let since = before.draining.get(&key).copied().unwrap_or(now);
-            self.draining.entry(key).or_insert(since);
+            let since = before.winding_down.get(&key).copied().unwrap_or(now);
+            self.winding_down.entry(key).or_insert(since);
         }
     }
 
     /// When `holder` should have stopped the partitions that `step` has revoked.
     pub(super) fn overdue_at(&self, holder: &Holder, step: u64, now: Instant) -> Instant {
-        let since = self.draining.get(&(holder.member.clone(), step)).copied().unwrap_or(now);
-        since + Duration::from_millis(holder.drain_ms) + DRAIN_GRACE
+        let since = self.winding_down.get(&(holder.member.clone(), step)).copied().unwrap_or(now);
+        since + Duration::from_millis(holder.wind_down_ms) + WIND_DOWN_GRACE
     }
 
-    /// Whether a member may have missed its drain time.
-    pub(super) fn has_drains(&self) -> bool {
-        !self.draining.is_empty()
+    /// Whether a member may have missed its wind-down time.
+    pub(super) fn has_wind_downs(&self) -> bool {
+        !self.winding_down.is_empty()
     }
 
     /// Until when the partitions of a dead holder are kept for the restart of its node.

@@ -20,7 +20,7 @@ use crate::spi::{Guard, Naming, Outcome, Stamp, Txn};
 use crate::testing::model_test::{Bounds, Model, Network, NetworkEvent, fingerprint};
 
 const POLICY: Policy = Policy {
-    drain: Duration::from_secs(1),
+    wind_down: Duration::from_secs(1),
     overdue: DrainPolicy::Evict,
     keep_for: Duration::ZERO,
     min_members: 1,

@@ -68,8 +68,8 @@ impl OwnRecord {
         self.latest.as_ref().is_some_and(|record| record.removed.binary_search(&partition).is_ok())
     }
 
-    pub(super) fn drain(&self) -> Duration {
-        Duration::from_millis(self.latest.as_ref().map_or(0, |record| record.drain_ms))
+    pub(super) fn wind_down(&self) -> Duration {
+        Duration::from_millis(self.latest.as_ref().map_or(0, |record| record.wind_down_ms))
     }
 
     /// Handles a read of the record of `member` at the revision `read_at`, unless that is outdated.

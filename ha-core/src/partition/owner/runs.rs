@@ -169,7 +169,11 @@ impl Runs {
                 run.end(partition, LossReason::Transferred, out);
             } else if run.phase == Phase::Granted {
                 run.phase = Phase::Revoked;
-                out.push(Output::Deliver(Delivery::Revoke { partition, token, drain: record.drain() }));
+                out.push(Output::Deliver(Delivery::Revoke {
+                    partition,
+                    token,
+                    wind_down: record.wind_down(),
+                }));
             }
         }
     }

@@ -95,7 +95,7 @@ impl<M: Play<Request: Clone + Debug> + Clone> Model for Script<M> {
     }
 
     fn finish(mut self) {
-        self.network.world.drain();
+        self.network.world.run_to_end();
     }
 
     fn fingerprint(&self) -> u64 {

@@ -100,7 +100,7 @@ impl<M: Play> World<M> {
     /// Takes `steps` random steps, and then runs without faults until nothing is left to do.
     pub(crate) fn run(&mut self, steps: usize, callers: usize) {
         self.steps(steps, callers);
-        self.drain();
+        self.run_to_end();
     }
 
     pub(crate) fn steps(&mut self, steps: usize, callers: usize) {
@@ -253,10 +253,10 @@ impl<M: Play> World<M> {
         }
     }
 
-    // Draining ------------------------------------------------------------------------------------
+    // The end -------------------------------------------------------------------------------------
 
     /// Runs without faults or new callers, and checks that everything is served and released.
-    pub(crate) fn drain(&mut self) {
+    pub(crate) fn run_to_end(&mut self) {
         self.late.clear();
         for process in &mut self.processes {
             process.is_slow = false;
@@ -268,7 +268,7 @@ impl<M: Play> World<M> {
                 self.settle(at);
                 self.check();
             }
-            if self.is_drained() {
+            if self.is_finished() {
                 return;
             }
             self.now = self.now + Duration::from_millis(100);
@@ -306,14 +306,14 @@ impl<M: Play> World<M> {
         }
     }
 
-    fn is_drained(&self) -> bool {
+    fn is_finished(&self) -> bool {
         self.processes.iter().all(Process::is_done)
             && self.store.entries().all(|entry| entry.owner().is_none() || M::stays(entry))
     }
 
     /// Fails the test with a list of what is left.
     fn describe(&self) -> ! {
-        let mut text = format!("seed {}: callers or entries are left after draining", self.seed);
+        let mut text = format!("seed {}: callers or entries are left at the end", self.seed);
         for (node, process) in self.processes.iter().enumerate() {
             text += &format!(
                 "\n  process {node} ({:?}): waiting {:?}, holding {:?}, requests {:?}, {:?}",

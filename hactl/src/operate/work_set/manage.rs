@@ -201,7 +201,7 @@ impl Delete {
             tokio::select! {
                 biased;
                 deleted = Box::pin(deletion) => deleted.map_err(explain),
-                failure = stalled(operator, &work) => Err(failure),
+                failure = lack_of_progress(operator, &work) => Err(failure),
             }
         };
         let existed =
@@ -223,7 +223,7 @@ fn explain(error: ha::Error) -> Failure {
 
 /// Waits until the counts have not changed for one write timeout. Deleting a large work-set takes
 /// many writes.
-async fn stalled(operator: &Operator, work: &WorkSet<JsonText>) -> Failure {
+async fn lack_of_progress(operator: &Operator, work: &WorkSet<JsonText>) -> Failure {
     let mut last = None;
     loop {
         let change = async {

@@ -196,7 +196,7 @@ impl State {
         };
         if self.stores.iter().enumerate().any(is_replaced) {
             self.end_grant(LossReason::Removed, None, out);
-        } else if self.is_closing() && !term.candidacy.drains_at_shutdown {
+        } else if self.is_closing() && !term.candidacy.winds_down_at_shutdown {
             self.end_grant(LossReason::Shutdown, None, out);
         } else if self.is_drained() {
             self.end_grant(LossReason::Drained, None, out);

@@ -88,7 +88,7 @@ fn a_leaving_member_that_still_runs_a_partition_writes_a_deleted_acknowledgement
     bench.answer(&[], &[record], 20);
     assert!(matches!(bench.commits[0].1.operations(), [Operation::Create { .. }]), "{:?}", bench.commits);
     bench.commit();
-    assert!(bench.delivered().is_empty(), "the partition goes on draining");
+    assert!(bench.delivered().is_empty(), "the partition goes on winding down");
     bench.stop(0, 20);
     bench.commit();
     let ceased = format!("{:?}", Delivery::Ceased(bench.entered()));
