@@ -18,7 +18,7 @@ use crate::client::{Connection, Countdown, Kv, Lane, Read, Step, TxnRequest};
 use crate::error::{Failure, FailureKind};
 use crate::inner::SessionInner;
 
-/// A witness outlives its session by so many seconds. A leader that stalls for longer can revoke both.
+/// A witness outlives its session by so many seconds. A leader that freezes for longer can revoke both.
 pub(crate) const OUTLIVES_BY: i64 = 3_600;
 /// How often a waiting process looks whether the holder has closed its session.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);

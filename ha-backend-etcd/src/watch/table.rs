@@ -580,8 +580,8 @@ const LATE_MAX: Duration = Duration::from_millis(120);
 /// takes it for one that starts in the past, and serves it by a slow loop first. Meanwhile the
 /// dispatcher polls its entry.
 ///
-/// The polls are judged with [`IdleWatch`], which avoids the same stall: together, 1.5 times the
-/// hand-overs of a mutex among six nodes (test profile). The stall is rare, so the polls alone do
+/// The polls are judged with [`IdleWatch`], which avoids the same delay: together, 1.5 times the
+/// hand-overs of a mutex among six nodes (test profile). The delay is rare, so the polls alone do
 /// not change the mean by a tenth.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Unsynced {

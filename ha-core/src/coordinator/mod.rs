@@ -569,8 +569,8 @@ impl Coordinator {
     ///    case. That takes up to five more seconds if the store does not answer.
     ///
     /// The second phase begins once no item is claimed, no job runs, each [server](Self::serve) has
-    /// returned, nothing drains, and no `on_revoked` of [`Partitions::each`] is pending. At the
-    /// latest it starts a second before `deadline`, or after half of the time if that is later.
+    /// returned, nothing winds down, and no `on_revoked` of [`Partitions::each`] is pending. At
+    /// the latest it starts a second before `deadline`, or after half of the time if that is later.
     /// Handlers, runs and servers are dropped then, and the items are given back without a failure.
     ///
     /// Each call that runs handlers returns `Ok` once its work has ended. Only [`Election::run`] returns

@@ -451,7 +451,7 @@ impl Election {
     ///
     /// # Errors
     /// As [`campaign`](Self::campaign). In a shutdown the work is dropped at once, unless it may
-    /// [drain](Self::drain_at_shutdown). `Closed` follows when the running handlers of this
+    /// [wind down](Self::drain_at_shutdown). `Closed` follows when the running handlers of this
     /// coordinator have ended too. [`Coordinator::run`](crate::Coordinator::run) counts that as success.
     ///
     /// # Cancel safety

@@ -45,7 +45,7 @@ const TOKENS: u8 = 4;
 pub struct Owner {
     /// The name of the node.
     pub node: String,
-    /// The token of its grant; `None` while the partition is revoked and drains.
+    /// The token of its grant; `None` while the partition is revoked and winds down.
     pub token: Option<Token>,
     /// The address of the node, if its profile has one.
     pub address: Option<String>,
@@ -153,7 +153,7 @@ impl Layout {
         self.directory.as_ref()?.names.get(&partition).map(Name::as_str)
     }
 
-    /// The node that owns the partition with this name, or that still drains it.
+    /// The node that owns the partition with this name, or that still winds it down.
     #[must_use]
     pub fn owner_of_name(&self, name: &str) -> Option<Owner> {
         let numbers = &self.directory.as_ref()?.numbers;
@@ -167,7 +167,7 @@ impl Layout {
         self.moves
     }
 
-    /// The node that owns `partition`, or that still drains it.
+    /// The node that owns `partition`, or that still winds it down.
     #[must_use]
     pub fn owner_of(&self, partition: u32) -> Option<Owner> {
         self.holdings.values().find_map(|holding| {
@@ -191,7 +191,7 @@ impl Layout {
         counts
     }
 
-    /// The partitions without an owner, including those that are revoked and drain.
+    /// The partitions without an owner, including those that are revoked and wind down.
     #[must_use]
     pub fn unowned(&self) -> Vec<u32> {
         let mut owned = vec![false; self.count as usize];

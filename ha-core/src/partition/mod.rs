@@ -143,7 +143,7 @@ pub struct Partitions {
 impl Partitions {
     /// The maximum number of partitions in one group.
     pub const MAX_COUNT: u32 = MAX_PARTITIONS;
-    /// The default time that a revoked partition has to stop: see [`drain`](Self::drain).
+    /// The default wind-down time, in which a revoked partition has to stop: see [`drain`](Self::drain).
     pub const DRAIN: Duration = Duration::from_secs(10);
 
     pub(crate) fn numbered(shared: &Arc<Shared>, name: Name, count: u32) -> Result<Self, Error> {
@@ -198,8 +198,8 @@ impl Partitions {
         self
     }
 
-    /// Sets how long a revoked partition may take to stop, and what happens if it takes longer.
-    /// Default: [`DRAIN`](Self::DRAIN), then [`Wait`](DrainPolicy::Wait).
+    /// Sets the wind-down time, which a revoked partition may take to stop, and what happens if it
+    /// takes longer. Default: [`DRAIN`](Self::DRAIN), then [`Wait`](DrainPolicy::Wait).
     pub fn drain(mut self, within: Duration, overdue: DrainPolicy) -> Self {
         self.policy.wind_down = within;
         self.policy.overdue = overdue;
@@ -209,8 +209,8 @@ impl Partitions {
     /// Lets the work save a last checkpoint at a [shutdown](crate::Coordinator::shutdown).
     ///
     /// The shutdown revokes each partition. Its grant and its fence stay valid until the work ends,
-    /// and it then moves without waiting for the others. The work has the [drain](Self::drain) time,
-    /// but no more than the first phase of the shutdown.
+    /// and it then moves without waiting for the others. The work has the
+    /// [wind-down time](Self::drain), but no more than the first phase of the shutdown.
     ///
     /// Default: a shutdown ends the grants at once.
     pub fn drain_at_shutdown(mut self) -> Self {

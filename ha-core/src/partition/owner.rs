@@ -191,7 +191,7 @@ enum Intent {
     None,
     /// It takes the partitions that it is granted.
     Own,
-    /// It has left. Its partitions are revoked, and may drain although the member entry is gone.
+    /// It has left. Its partitions are revoked, and may wind down although the member entry is gone.
     Leave,
     /// The same, because of a shutdown. The acknowledgement announces that, and the grants outlast the
     /// closing of the session.
@@ -505,8 +505,8 @@ impl OwnerState {
         self.send_ack_deletion(out);
     }
 
-    /// Whether all grants of the member end at once. That follows a shutdown without a drain, an
-    /// eviction, or a loss of the member entry that the service did not ask for.
+    /// Whether all grants of the member end at once. That follows a shutdown without a wind-down,
+    /// an eviction, or a loss of the member entry that the service did not ask for.
     fn must_stop(&self) -> bool {
         let is_gone = |member: &Stamp| self.entered.as_ref().is_none_or(|it| !it.is_same_incarnation(member));
         let is_removed = self.member.as_ref().is_some_and(is_gone) && !self.intent.is_leaving();
@@ -735,7 +735,7 @@ impl OwnerState {
                 self.session.back_off_until(now + BACK_OFF);
                 let is_member_gone = self.member.as_ref().is_some_and(|it| conflict.keys.contains(it.key()));
                 if self.intent.is_leaving() && is_member_gone {
-                    // Without either entry the assignor moves the partitions, so they cannot drain.
+                    // Without either entry the assignor moves the partitions, so they cannot wind down.
                     self.runs.end_all(LossReason::Removed, out);
                 }
             }

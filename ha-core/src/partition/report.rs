@@ -36,7 +36,7 @@ pub struct PartitionsInfo {
     /// The members, by name.
     pub members: Vec<Member>,
     /// The partitions of each node, ordered by node. Without any member, only nodes that still
-    /// drain are listed.
+    /// wind down are listed.
     pub owners: Vec<Assignment>,
     /// The partitions that no node has.
     pub unassigned: Vec<u32>,
@@ -181,8 +181,8 @@ fn holders(
     let mut holders = Vec::new();
     for entry in records {
         let ack = acks.get(entry.key().name());
-        // Without members, no assignor is left to clear the records. One that still drains has its
-        // acknowledgement.
+        // Without members, no assignor is left to clear the records. One that still winds down has
+        // its acknowledgement.
         if ack.is_none() && members.is_empty() {
             continue;
         }

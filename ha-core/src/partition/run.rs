@@ -85,7 +85,7 @@ impl Partitions {
     /// Returns `Ok` after a shutdown, once all work has ended.
     ///
     /// Work learns of a revocation from [`Partition::revoked`], and may then end by itself within
-    /// the [`drain`](Self::drain) time. Its future is dropped after that time, or as soon as the
+    /// the [wind-down time](Self::drain). Its future is dropped after that time, or as soon as the
     /// grant is lost. Only then can the partition move. Tasks that `work` spawns must watch
     /// [`Grant::cancellation`].
     ///

@@ -377,7 +377,7 @@ impl Ledger {
         self.uses = charge.uses;
         self.save_at = now + SAVE_AFTER;
         self.unused = if is_in_time { None } else { charge.id };
-        // One stall of the store must not make the next uses count for much longer.
+        // One pause of the store must not make the next uses count for much longer.
         self.grace = (took * 3).clamp(self.grace * 3 / 4, self.grace * 4).max(self.grace_min);
         if planted(Bug::LateUseHandedOut) {
             return true;

@@ -195,7 +195,7 @@ impl State {
         }
     }
 
-    // Changes of the placement -----------------------------------------------------------------------
+    // Changes of the placement --------------------------------------------------------------------
 
     fn on_publish(&mut self, caller: u64, values: Values, out: &mut Outputs) {
         if self.session.is_closing() {

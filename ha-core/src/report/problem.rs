@@ -178,7 +178,7 @@ causes! {
     Unclaimed = "unclaimed", Warning;
     /// A work-set has more batches of items than its store reads quickly.
     Crowded = "crowded", Warning;
-    /// A node has not stopped a revoked partition within its drain time.
+    /// A node has not stopped a revoked partition within its wind-down time.
     NotStopping = "not-stopping", Warning;
     /// Partitions have members, but each of them is idle or keeps failing.
     NoneRunning = "none-running", Critical;

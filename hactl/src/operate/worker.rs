@@ -152,14 +152,14 @@ pub(super) async fn run(settings: Settings, options: Options) -> Result<Exit> {
         let entry = daemon.board.enter(&options.set, Kind::Worker, None);
         entry.update(|task| task.is_healthy = true);
         let worker = Worker { daemon, options: &options, control, line, timing, work, entry };
-        let drained = async {
+        let completed = async {
             if options.until_drained
                 && beside(worker.work.wait_drained(), worker.explain_wait()).await.is_ok()
             {
                 control.stop(Signal::TERM);
             }
         };
-        beside(worker.serve(), Box::pin(drained)).await.map(|()| Exit::SUCCESS)
+        beside(worker.serve(), Box::pin(completed)).await.map(|()| Exit::SUCCESS)
     })
     .await
 }
@@ -182,7 +182,7 @@ impl Worker<'_> {
         failure.take().map_or(Ok(()), Err)
     }
 
-    /// Warns of a key that keeps the work-set from draining, once for each.
+    /// Warns of a key that keeps the work-set from completing, once for each.
     async fn explain_wait(&self) {
         let inspect = self.daemon.node.inspect();
         let mut last = None;

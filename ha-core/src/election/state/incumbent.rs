@@ -18,7 +18,7 @@ const AFTER_HOLD: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, Default)]
 pub(super) struct IncumbentPreference {
     outage: Option<Outage>,
-    /// The end of the latest hold. The former leader cannot return before that.
+    /// The end of the latest hold. The preferred node cannot lead before that.
     hold_until: Option<Instant>,
     /// The latest tenure, and when it was first seen. A store that comes back empty has none.
     tenure: Option<(Entry, Instant)>,

@@ -40,7 +40,7 @@ pub(super) struct Watches {
 pub(super) enum Presence {
     /// Both. It can get partitions.
     Here,
-    /// One, or both during a shutdown that drains. It joins or leaves, and may still run partitions.
+    /// One, or both during a shutdown that winds down. It joins or leaves, and may still run partitions.
     Partial,
     /// Neither. Its session has ended, or it has stopped all partitions and left.
     Gone,

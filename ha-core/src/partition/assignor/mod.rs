@@ -28,7 +28,7 @@
 //! | [`naming`] | what a named set needs before partitions can move |
 //! | [`plan`] | the question to the planner, and its answer |
 //! | [`step`], [`room`] | which partitions move now; how many fit into a transaction and a record |
-//! | [`waits`] | the time that members get for a restart or a drain |
+//! | [`waits`] | the time that members get for a restart or to wind down |
 
 mod defects;
 mod members;

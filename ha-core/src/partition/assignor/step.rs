@@ -47,7 +47,7 @@ enum Action {
     Free,
     /// Asks its holder to stop it.
     Revoke,
-    /// Tells the holder at this index, which drains it, that its name was removed meanwhile.
+    /// Tells the holder at this index, which winds it down, that its name was removed meanwhile.
     MarkRemoved(usize),
     /// Ends all grants of the holder at this index, which has not stopped the partition in time.
     Evict(usize),

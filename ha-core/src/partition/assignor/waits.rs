@@ -1,4 +1,4 @@
-//! The time that members get for a restart or for a drain.
+//! The time that members get for a restart or to wind down.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,13 +11,13 @@ use crate::time::Instant;
 /// How long the assignor waits beyond the wind-down time, so that an acknowledgement can arrive.
 const WIND_DOWN_GRACE: Duration = Duration::from_millis(50);
 
-/// Since when the assignor waits for restarts and for drains. Wall clocks decide nothing, so each
+/// Since when the assignor waits for restarts and wind-downs. Wall clocks decide nothing, so each
 /// assignor counts from the moment at which it first sees a wait.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Waits {
     /// Since when each member that has partitions is gone.
     gone: BTreeMap<Name, Instant>,
-    /// Since when each member drains the partitions that one step has revoked.
+    /// Since when each member winds down the partitions that one step has revoked.
     winding_down: BTreeMap<(Name, u64), Instant>,
 }
 

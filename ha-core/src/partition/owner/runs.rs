@@ -150,7 +150,7 @@ impl Runs {
     }
 
     /// Stops each partition that `record` does not grant with its token, and all if the service
-    /// `has_left`. A partition that is still in the record may drain. Any other one ends at once.
+    /// `has_left`. A partition that is still in the record may wind down. Any other one ends at once.
     pub(super) fn stop_ungranted(&mut self, record: &OwnRecord, has_left: bool, out: &mut Outputs) {
         if record.latest.is_none() {
             return;

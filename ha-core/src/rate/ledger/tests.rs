@@ -53,7 +53,7 @@ fn uses_whose_answer_is_late_do_not_begin_and_are_not_wasted() {
     let (rate, mut ledger) = (rate("1/1h"), ledger());
     assert!(!charge(&mut ledger, rate, 1, 0, 10_000).1);
     assert_eq!(ledger.room(rate, at(10_000)), 1);
-    assert!(ledger.grace() <= GRACE * 4, "one stall does not hold the next use back for long");
+    assert!(ledger.grace() <= GRACE * 4, "one pause does not hold the next use back for long");
     assert!(charge(&mut ledger, rate, 1, 10_000, 10_050).1);
     assert_eq!((ledger.room(rate, at(10_050)), ledger.uses.batches.len()), (0, 1));
 }

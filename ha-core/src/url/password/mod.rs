@@ -61,7 +61,7 @@ type Supply = Box<dyn Fn(BoxFuture<'static, ()>) -> Result<String, Cause> + Send
 ///
 /// # Guarantees
 /// * The file is read and the function is called on a thread named `ha-password`, so neither can
-///   stall the I/O thread.
+///   block the I/O thread.
 /// * If a call fails, panics or takes more than 250 ms, the login uses the last password.
 /// * Logins share a call that is running, or that ended less than 500 ms ago. Only a call that has
 ///   run for 30 s gets another beside it, and at most four run at once.

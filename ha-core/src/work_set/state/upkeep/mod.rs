@@ -182,7 +182,8 @@ impl Part for Upkeep {
     }
 
     fn reset(&mut self, cause: Reset, _: &Core, _: &mut Outputs) {
-        // The retention of dead letters holds no entry of the store, and each tick sets `others_return_by`.
+        // The retention of dead letters holds no entry of the store, and each tick sets
+        // `others_return_by`.
         let Self { rescuer, recheck, cleaner, orphan_letters, dead_retention: _, others_return_by: _ } = self;
         match cause {
             // Their cursors and lists are from the other collections.
