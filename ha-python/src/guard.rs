@@ -342,7 +342,7 @@ pub(crate) fn watchdog_of(node: &Coordinator) -> Arc<dyn Runtime> {
 pub(crate) enum Interruption {
     /// The `run` that has started it was cancelled, or has failed.
     Stopped,
-    /// Its partition was revoked, and the drain time is over.
+    /// Its partition was revoked, and the wind-down time is over.
     Revoked,
     /// The run of a job has taken longer than this.
     Overdue(Duration),

@@ -21,7 +21,7 @@ use crate::value::{Data, Result, variant};
 #[pyclass(frozen, module = "hatk._native")]
 pub(crate) struct Partitions {
     partitions: Home<ha::partition::Partitions>,
-    drain: Home<Drain>,
+    wind_down: Home<WindDown>,
 }
 
 #[derive(FromPyObject)]
@@ -59,8 +59,8 @@ impl Partitions {
         let partitions = if options.drain_at_shutdown { partitions.drain_at_shutdown() } else { partitions };
         let partitions = options.replaces.iter().try_fold(partitions, |it, node| it.replaces(node))?;
         let partitions = options.planner.set_on(partitions)?;
-        let drain = Drain { runtime: watchdog_of(node.get()?), time: options.drain };
-        Ok(Self { partitions: Home::new(partitions), drain: Home::new(drain) })
+        let wind_down = WindDown { runtime: watchdog_of(node.get()?), time: options.drain };
+        Ok(Self { partitions: Home::new(partitions), wind_down: Home::new(wind_down) })
     }
 
     fn group(&self) -> Result<Group> {
@@ -69,10 +69,10 @@ impl Partitions {
 
     fn join(&self, profile: Profile) -> Result<Operation> {
         let partitions = self.partitions.get()?.clone().profile(profile.into());
-        let drain = self.drain.get()?.clone();
+        let wind_down = self.wind_down.get()?.clone();
         Ok(Operation::of(async move {
             let ownership = Arc::new(Mutex::new(Some(partitions.join().await?)));
-            Ok(Ownership { ownership: Home::new(ownership), drain: Home::new(drain) })
+            Ok(Ownership { ownership: Home::new(ownership), wind_down: Home::new(wind_down) })
         }))
     }
 
@@ -157,7 +157,7 @@ fn named_owners(layout: &Layout) -> Vec<(String, Option<String>)> {
 pub(crate) struct Ownership {
     /// Shared with its stream. It is `None` once the node has left.
     ownership: Home<Arc<Mutex<Option<ha::partition::Ownership>>>>,
-    drain: Home<Drain>,
+    wind_down: Home<WindDown>,
 }
 
 #[pymethods]
@@ -165,11 +165,11 @@ impl Ownership {
     /// A guard for each partition that this node gets.
     fn assigned(&self) -> Result<Operation> {
         let ownership = Arc::clone(self.ownership.get()?);
-        let drain = self.drain.get()?.clone();
+        let wind_down = self.wind_down.get()?.clone();
         let assigned = stream::poll_fn(move |cx| {
             lock(&ownership).as_mut().map_or(Poll::Ready(None), |ownership| ownership.poll_next_unpin(cx))
         });
-        Ok(Operation::of_stream(assigned.map(move |owned| Ok(drain.guard(owned)))))
+        Ok(Operation::of_stream(assigned.map(move |owned| Ok(wind_down.guard(owned)))))
     }
 
     fn standbys(&self) -> Result<Vec<u32>> {
@@ -201,12 +201,12 @@ impl Ownership {
 
 /// Interrupts the work of a revoked partition when its time is over.
 #[derive(Clone)]
-struct Drain {
+struct WindDown {
     runtime: Arc<dyn Runtime>,
     time: Duration,
 }
 
-impl Drain {
+impl WindDown {
     fn guard(&self, owned: OwnedPartition) -> Guard {
         let partition = owned.partition();
         let Self { runtime, time } = self.clone();

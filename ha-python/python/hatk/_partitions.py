@@ -27,8 +27,8 @@ _LEAVING = 10.0
 class Partition(Grant[M]):
     """A partition that this process owns.
 
-    It is revoked before it moves: finish the work in progress, and return. After the drain time the
-    grant is lost with the reason ``revoked``.
+    It is revoked before it moves: finish the work in progress, and return. After the wind-down time
+    the grant is lost with the reason ``revoked``.
 
     Its `fence` proves only that this node is still a member. So let resources check its token.
     """

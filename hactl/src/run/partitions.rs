@@ -52,7 +52,7 @@ struct Owner<'a> {
 
 pub(super) async fn run(unit: &Unit<'_>, name: &str) -> Result<Exit> {
     let options = unit.options;
-    let drain = options.stopping.stop.saturating_add(options.hook_timeout);
+    let wind_down = options.stopping.stop.saturating_add(options.hook_timeout);
     let count = options.partitions.as_ref().map(|(_, count)| *count);
     let partitions = match count {
         // The oldest member's count wins, so shrinking is as safe as growing.
@@ -61,7 +61,7 @@ pub(super) async fn run(unit: &Unit<'_>, name: &str) -> Result<Exit> {
     };
     let partitions = partitions
         .planner(placement::plan)
-        .drain(drain, DrainPolicy::Wait)
+        .drain(wind_down, DrainPolicy::Wait)
         .keep_for(options.keep_for.unwrap_or_default())
         .min_members(options.min_members.unwrap_or(1))
         .rebalance_after(options.rebalance_after.unwrap_or_default());
