@@ -57,6 +57,8 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
             let mut scenarios = executables::command(workspace, workspace.program("hactl_scenarios")?)?;
             figures.extend(measure(scenarios.args(["--ignored", "short_programs::round_trips"]))?);
         }
+        ("interfaces", _) => return command::run(&mut hatk::interfaces(workspace, parts)?),
+        ("defaults", []) => figures.extend(measure(&mut hatk::defaults(workspace)?)?),
         (PYTHON, ["outages"]) => return command::run(&mut python(Benchmark::Outages)?),
         ("peers", [PYTHON]) | (PYTHON, []) => {}
         ("peers", _) => {

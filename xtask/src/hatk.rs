@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::python::Environment;
 use crate::stage::{Tier, Verdict};
 use crate::workspace::{Workspace, missing_is_a_failure};
-use crate::{command, conda, executables, second_try, setup};
+use crate::{command, conda, dist, executables, released, second_try, setup};
 
 pub(crate) const FOLDER: &str = "ha-python";
 
@@ -89,8 +89,48 @@ pub(crate) fn benchmark(workspace: &Workspace, script: Benchmark) -> Result<Comm
         Benchmark::Workers => ("workers", &["redis-server"], peers_environment(workspace)?),
     };
     setup::fetch(workspace, servers)?;
-    let path = [release(workspace)?, workspace.root().join(FOLDER).join("tests")];
-    let mut python = python_for_tests(workspace, &environment);
+    script_on(release(workspace)?, script, workspace, &environment)
+}
+
+/// The command that times each recipe through Rust, Python and `hactl`, on `stores` or else on Redis.
+pub(crate) fn interfaces(workspace: &Workspace, stores: &[&str]) -> Result<Command, Failure> {
+    setup::fetch(workspace, &[SERVERS.as_slice(), &FURTHER_SERVERS].concat())?;
+    let programs = build_as_packages(workspace)?;
+    let environment = test_environment(workspace)?;
+    let mut python = script_on(lay_out(workspace, "release")?, "interfaces", workspace, &environment)?;
+    python.arg(programs.join("bench-recipes")).arg(programs.join("hactl"));
+    python.args(if stores.is_empty() { &["redis"] } else { stores });
+    Ok(python)
+}
+
+/// The command that times Python and `hactl` beside other tools, and beside the last release.
+pub(crate) fn defaults(workspace: &Workspace) -> Result<Command, Failure> {
+    setup::fetch(workspace, &["redis-server", "etcd", "etcdctl", "postgres-15"])?;
+    let programs = build_as_packages(workspace)?;
+    let older = release_of(workspace, &released::sources(workspace)?)?;
+    let environment = test_environment(workspace)?;
+    let mut python = script_on(lay_out(workspace, "release")?, "defaults", workspace, &environment)?;
+    python.arg(programs.join("hactl")).arg(older);
+    Ok(python)
+}
+
+/// Builds `hactl` and this package with the features of the packages. Returns their folder.
+fn build_as_packages(workspace: &Workspace) -> Result<PathBuf, Failure> {
+    let mut cargo = workspace.cargo(["build", "--locked", "--release", dist::FEATURES]);
+    cargo.args(["--package", FOLDER, "--package", "hactl"]).env("PROTOC", setup::protoc(workspace)?);
+    command::run(&mut cargo)?;
+    Ok(workspace.target().join("release"))
+}
+
+/// The command of a script in `benches`, with the package in `site`.
+fn script_on(
+    site: PathBuf,
+    script: &str,
+    workspace: &Workspace,
+    environment: &Environment,
+) -> Result<Command, Failure> {
+    let path = [site, workspace.root().join(FOLDER).join("tests")];
+    let mut python = python_for_tests(workspace, environment);
     python.env("PYTHONPATH", std::env::join_paths(path).map_err(Failure::because("set PYTHONPATH"))?);
     python.arg(format!("benches/{script}.py"));
     Ok(python)

@@ -93,6 +93,10 @@ cargo xtask <command>
   bench [--check] release [store ..] [part ..]
                       measures the working tree beside the last release
   bench peers python  only the workers of hatk, beside Dramatiq, Celery and arq
+  bench interfaces [store ..]
+                      times each recipe through Rust, Python and hactl, with default options
+  bench [--check] defaults
+                      times Python and hactl beside xargs, redis-py, etcdctl and the last release
   bench move [store]  moves a million items from a file to `postgres` and to `redis`
   bench mysql [part ..]
                       compares MariaDB with PostgreSQL. Parts: locks, items, hand_over, idle

@@ -28,7 +28,7 @@ const QUEUES: Peers = &[(Graphile, ">= 1.5"), (Apalis, ">= 1.5")];
 /// No library in Python takes several locks at once, because that would measure the lock of the
 /// interpreter. The peers on Redis have no queue: their waiters poll, and the holder mostly wins again.
 pub(crate) static ALL: [Comparison; 31] = [
-    new("lock", Etcd, Lock, Ours, &[(Go, "<= 1.0")]),
+    new("lock", Etcd, Lock, Ours, &[(Go, "<= 0.95")]),
     new("lock", ZooKeeper, Lock, Ours, &[(Curator, "<= 0.7")]),
     new("lock", Redis, Lock, Ours, &[(Rslock, NONE), (RedisPy, "<= 1.0")]),
     new("lock", Postgres, Lock, Ours, &[]),

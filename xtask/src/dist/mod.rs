@@ -18,7 +18,7 @@ use crate::{command, conda, deb, hatk, setup, wheel};
 
 const TOOLS: [&str; 3] = ["cargo-zigbuild==0.24.1", "ziglang==0.17.1", wheel::MATURIN];
 /// The features that the packages have in addition to the default ones.
-const FEATURES: &str = "--features=etcd-client,kubernetes";
+pub(crate) const FEATURES: &str = "--features=etcd-client,kubernetes";
 const ZIGBUILD: &str = "cargo-zigbuild";
 /// The oldest glibc that the packages run on: that of Debian 10 and RHEL 8.
 const GLIBC: &str = "2.28";
