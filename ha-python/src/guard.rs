@@ -352,7 +352,7 @@ impl Interruption {
     fn phrase(self) -> &'static str {
         match self {
             Self::Stopped => "the call that runs its work is ending",
-            Self::Revoked => "it was revoked, and its drain time is over",
+            Self::Revoked => "it was revoked, and its wind-down time is over",
             Self::Overdue(_) => "its deadline has passed",
         }
     }

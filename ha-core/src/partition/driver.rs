@@ -182,7 +182,7 @@ impl Driver for FencedOwner {
         let names = Vec::from_iter(overdue.map(ToString::to_string));
         (!names.is_empty()).then(|| {
             format!(
-                "the work of {} has not ended within its drain time, so no other node can start it; \
+                "the work of {} has not ended within its wind-down time, so no other node can start it; \
                  give that work a timeout, or restart this process",
                 first_few(&names)
             )

@@ -192,7 +192,7 @@ impl Worker<'_> {
                 if hindrance != last
                     && let Some(hindrance) = &hindrance
                 {
-                    tracing::warn!("the work-set cannot drain: {hindrance}");
+                    tracing::warn!("the work-set cannot complete: {hindrance}");
                 }
                 last = hindrance;
             }
