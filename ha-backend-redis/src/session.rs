@@ -54,7 +54,7 @@ pub(crate) struct SessionInner {
     pub(crate) is_replicated: AtomicBool,
     pub(crate) expiry: ExpiryTimer,
     pub(crate) history: Arc<History>,
-    /// A task is ending the session on the server, and sets the end afterwards.
+    /// A task is ending the session on the server, and completes the end afterwards.
     pub(crate) is_closing: AtomicBool,
 }
 
@@ -350,14 +350,15 @@ impl SessionInner {
 
     /// Ends this session on the server. The work continues if the caller stops waiting.
     pub(crate) async fn close(self: &Arc<Self>) -> Result<(), Error> {
-        let ttl = match self.context.ttl() {
-            Some(ttl) if self.context.end().reason().is_none() => ttl,
-            _ => {
-                self.end(EndReason::Closed);
-                return Ok(());
-            }
+        let is_over = self.context.end().reason().is_some() && !self.is_closing.load(Ordering::Acquire);
+        let ttl = if is_over { None } else { self.context.ttl() };
+        let Some(ttl) = ttl else {
+            self.end(EndReason::Closed);
+            return Ok(());
         };
         self.is_closing.store(true, Ordering::Release);
+        // Otherwise a commit without an answer could be sent again, and overtake the end.
+        self.context.end().begin(EndReason::Closed);
         let session = Arc::clone(self);
         let closing = async move {
             let call = Call::new(Script::End, session.caller()).with(session.id().as_str());
@@ -372,6 +373,7 @@ impl SessionInner {
             // Without renewals the session has run out by then.
             let ended = within(&**session.runtime(), ttl * 2, ending).await;
             session.end(EndReason::Closed);
+            session.is_closing.store(false, Ordering::Release);
             ended.is_some()
         };
         self.context.close_with(closing).await

@@ -3,10 +3,11 @@
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use ha_conformance::kinds;
-use ha_core::Coordinator;
-use ha_core::spi::Session;
+use ha_core::spi::{Collection, Name, Session, Txn};
 use ha_core::work_set::{Added, Item};
+use ha_core::{Coordinator, ErrorKind};
 
 use crate::gateway::{Fate, Kind};
 use crate::servers::{Servers, Topology, Ways, connect};
@@ -19,6 +20,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("commits::one_whose_script_is_lost_is_applied_once", || lost_scripts(Fate::LoseRequest)),
     ("commits::one_whose_script_is_not_answered_is_applied_once", || lost_scripts(Fate::LoseReply)),
     ("commits::one_whose_script_is_late_is_applied_once", late_scripts),
+    ("commits::none_is_sent_once_the_session_is_being_closed", closing),
     ("commits::a_worker_has_what_it_took_though_nobody_told_it", takes),
     ("commits::a_take_that_arrives_when_there_is_something_again_takes_nothing", late_takes),
 ];
@@ -59,6 +61,18 @@ fn lost() {
             session.close().await.unwrap();
         });
     }
+}
+
+fn closing() {
+    let servers = site::one();
+    site::runtime().block_on(async {
+        let (session, _ways) = session(&servers, &Next::default()).await;
+        drop(session.close().now_or_never());
+        let key = Collection::parse(&["c"]).unwrap().key(Name::parse("a").unwrap());
+        let refusal = session.commit(Txn::new().create(key, "")).now_or_never().expect("a request was sent");
+        assert_eq!(refusal.unwrap_err().kind(), ErrorKind::Closed);
+        session.close().await.unwrap();
+    });
 }
 
 fn late_copies() {

@@ -208,11 +208,15 @@ async fn a_late_request_of_a_closed_session_is_refused(cx: Context) {
     let (session, other) = (cx.session_of("node").await, cx.session().await);
     let delay = cx.ttl();
     script_commits(&cx, "node", &[CommitFault::Delay(delay)]).await;
+    let sent = tokio::time::Instant::now();
     let late = {
         let (session, txn) = (Arc::clone(&session), owning(&cx.key("c", "late")));
         tokio::spawn(async move { session.commit(txn).await })
     };
     tokio::time::sleep(delay / 4).await;
+    if sent.elapsed() > delay * 2 / 5 {
+        timed_out("the machine has paused, so the backend may have sent the commit again before the close");
+    }
     session.close().await.unwrap();
     assert_eq!(other.all(&cx.collection("c")).await, []);
     let error = late.await.unwrap().expect_err("the commit must fail after the close");
