@@ -55,6 +55,7 @@ const LAST: &[Stage] = &[
     Stage::new("hatk", hatk::stage),
     Stage::new("retries", |workspace, _| retries::stage(workspace)),
     Stage::new("kerberos", |workspace, _| kerberos::stage(workspace)).only_in(Full),
+    Stage::new("kubernetes-console", |workspace, _| console::kubernetes_stage(workspace)).only_in(Full),
     Stage::new("kubernetes-docs", |workspace, _| docs::test_kubernetes(workspace)).only_in(Full),
     Stage::new("pythons", |workspace, _| hatk::pythons_stage(workspace)).only_in(Full),
     Stage::new("hatk-portable", |workspace, _| hatk::portable_stage(workspace)).only_in(Full),

@@ -11,6 +11,7 @@ use std::thread;
 use crate::apt::create_directory;
 use crate::failure::Failure;
 use crate::stage::{Tier, Verdict};
+use crate::transport::Build;
 use crate::workspace::Workspace;
 use crate::{command, executables, javascript, setup};
 
@@ -61,7 +62,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     if tier == Tier::Full {
         setup::fetch(workspace, &["mariadb", "mariadbd", "postgres-15", "psql-15", "zookeeper"])?;
     }
-    let mut node = node(workspace)?;
+    let mut node = node(Build::Usual, workspace)?;
     node.env("HA_TEST_NGINX", setup::nginx(workspace)?).args([
         "--test",
         "--test-concurrency=1",
@@ -71,6 +72,15 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         "stores.test.mjs",
     ]);
     command::run(node.envs((tier == Tier::Full).then_some(("HA_TEST_ALL", "1"))))?;
+    Ok(Verdict::Passed)
+}
+
+/// Runs the tests on Kubernetes, which need a build with `kube`.
+pub(crate) fn kubernetes_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
+    setup::fetch(workspace, &["etcd-3.5", "kube-apiserver", "kubectl"])?;
+    let mut node = node(Build::WithKube, workspace)?;
+    node.args(["--test", "--test-reporter=spec", "--test-name-pattern=[Kk]ubernetes", "stores.test.mjs"]);
+    command::run(node.env("HA_TEST_KUBERNETES", "1"))?;
     Ok(Verdict::Passed)
 }
 
@@ -86,14 +96,14 @@ pub(crate) fn benchmark(workspace: &Workspace, stores: &[&str]) -> Result<Comman
     ];
     let needed = servers.into_iter().filter(|(store, _)| stores.contains(store));
     setup::fetch(workspace, &needed.map(|(_, server)| server).collect::<Vec<_>>())?;
-    let mut node = node(workspace)?;
+    let mut node = node(Build::Usual, workspace)?;
     node.arg("benchmark.mjs").args(stores);
     Ok(node)
 }
 
 /// Builds the test binaries while it downloads the browser. Returns a Node.js command with the
 /// environment variables that `tests/browser/harness.mjs` reads.
-fn node(workspace: &Workspace) -> Result<Command, Failure> {
+fn node(build: Build, workspace: &Workspace) -> Result<Command, Failure> {
     let (built, fetched) = thread::scope(|scope| {
         let fetching = scope.spawn(|| {
             Ok::<_, Failure>((
@@ -101,7 +111,7 @@ fn node(workspace: &Workspace) -> Result<Command, Failure> {
                 javascript::install(workspace, "browser", &[PLAYWRIGHT])?,
             ))
         });
-        let built = executables::build_products(workspace);
+        let built = executables::build_products_on(build, workspace);
         (built, fetching.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     });
     let (chromium, npm) = built.and(fetched)?;

@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use serde_json::Value;
@@ -20,8 +19,8 @@ use crate::workspace::Workspace;
 /// The executables that this process has built, keyed by build and crate root.
 static BUILT: Mutex<BTreeMap<(Build, PathBuf), PathBuf>> = Mutex::new(BTreeMap::new());
 
-/// Whether this process has run [`build_products`].
-static HAS_PRODUCTS: AtomicBool = AtomicBool::new(false);
+/// The build whose products this process has put into `target/debug` last.
+static PRODUCTS: Mutex<Option<Build>> = Mutex::new(None);
 
 /// Builds those of `programs` that this process has not built yet, in one call of cargo.
 pub(crate) fn build(workspace: &Workspace, programs: &[&Program]) -> Result<(), Failure> {
@@ -63,13 +62,19 @@ pub(crate) fn build_on(build: Build, workspace: &Workspace, programs: &[&Program
 /// Builds what tests in other languages start: the examples, `hactl`, `platform` and the library of
 /// `hatk`. They are in `target/debug` afterwards.
 pub(crate) fn build_products(workspace: &Workspace) -> Result<(), Failure> {
-    if HAS_PRODUCTS.load(Ordering::SeqCst) {
+    build_products_on(Build::Usual, workspace)
+}
+
+/// Like `build_products`, for any choice of members.
+pub(crate) fn build_products_on(build: Build, workspace: &Workspace) -> Result<(), Failure> {
+    let mut products = PRODUCTS.lock().unwrap_or_else(PoisonError::into_inner);
+    if *products == Some(build) {
         return Ok(());
     }
     // With `--examples` cargo uses the features of the tests, so nothing is recompiled.
-    let mut cargo = Build::Usual.cargo(workspace, &["build", "--profile", "test"])?;
+    let mut cargo = build.cargo(workspace, &["build", "--profile", "test"])?;
     command::run(cargo.args(["--lib", "--examples", "--bin", "hactl", "--bin", "platform"]))?;
-    HAS_PRODUCTS.store(true, Ordering::SeqCst);
+    *products = Some(build);
     Ok(())
 }
 

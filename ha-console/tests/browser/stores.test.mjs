@@ -31,6 +31,9 @@ import {
 
 const TOKEN = "0123456789abcdef";
 
+/** The options of a test on Kubernetes, which the usual build lacks. */
+const KUBERNETES = { skip: !process.env.HA_TEST_KUBERNETES && "runs in the part `kubernetes-console`" };
+
 /** The causes of `docs/reference/problems.md`, by the test that stages them. */
 const CAUSES = {
   elections: ["no-leader", "electing", "unstable", "vacant", "no-failover"],
@@ -52,8 +55,9 @@ const CAUSES = {
   etcd: ["read-only"],
   postgres: ["unsafe-store", "manual-failover", "unconfirmed", "no-majority"],
   zk: ["exposed"],
-  // The first needs 100,000 commits. The others need Kubernetes, which this build of `hactl` lacks.
-  notStaged: ["crowded", "throttled", "silent", "missing"],
+  kubernetes: ["missing", "silent", "throttled"],
+  // It needs 100,000 commits.
+  notStaged: ["crowded"],
 };
 
 const stage = await openStage();
@@ -293,6 +297,27 @@ describe("the console shows the problems of `hactl status --check`", { concurren
       await comparer(t, scene, flags)
     )(...CAUSES.zk);
   });
+
+  it("of Kubernetes", KUBERNETES, async (t) => {
+    const scene = await sceneOf(t, { store: "kubernetes" });
+    const flags = ["--url", String(scene.store), "--namespace", "new"];
+    const shown = await comparer(t, scene, flags);
+    await shown("missing");
+
+    const lock = ["--ttl", "4s", "run", "--lock", "deploy", "--", "sh", "-c", "echo; exec sleep 3000"];
+    (await start("hactl", "--quiet", ...flags, ...lock)).child.kill("SIGKILL");
+    await shown("silent");
+
+    // Each commit rewrites the whole state.
+    const put = (/** @type {number} */ at) =>
+      hactlRun([...flags, "store", "put", "padding", String(at % 5), String(at).padEnd(60_000)]);
+    let isShown = false;
+    const writing = (async () => {
+      for (let at = 0; !isShown; at += 1) await put(at);
+    })();
+    await shown("throttled").finally(() => (isShown = true));
+    await writing;
+  });
 });
 
 /** Looks at each kind of object, and changes some. @type {(page: Page, scene: Scene) => Promise<void>} */
@@ -330,8 +355,17 @@ async function operate(page, scene) {
 }
 
 describe("the console inside a Rust service", { concurrency: 2 }, () => {
-  for (const store of ["local", "etcd", "redis", "postgres", "mysql", "zk"]) {
-    it(`works on ${store}`, store === "local" ? {} : SLOW, async (t) => {
+  const stores = {
+    local: {},
+    etcd: SLOW,
+    redis: SLOW,
+    postgres: SLOW,
+    mysql: SLOW,
+    zk: SLOW,
+    kubernetes: KUBERNETES,
+  };
+  for (const [store, options] of Object.entries(stores)) {
+    it(`works on ${store}`, options, async (t) => {
       const scene = await sceneOf(t, { store, token: TOKEN, below: "/ops/ha" });
       assert.equal(await (await fetch(new URL("/", scene.url))).text(), "the service");
       const { page, faults } = await stage.open(`${scene.url}#login=${TOKEN}`);

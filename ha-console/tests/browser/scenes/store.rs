@@ -9,6 +9,7 @@ use ha::memory::{Faults, MemoryBackend};
 use ha::spi::Backend;
 use ha_conformance::Missing;
 use ha_conformance::servers::etcd::Etcd;
+use ha_conformance::servers::kubernetes::Kubernetes;
 use ha_conformance::servers::mysql::{Flavor, Mysql};
 use ha_conformance::servers::postgres::Postgres;
 use ha_conformance::servers::redis::Redis;
@@ -55,6 +56,10 @@ impl Store {
                 let etcd = Etcd::builder().start().map_err(missing)?;
                 (format!("etcd://{}", etcd.member(0).client_address()), Box::new(etcd))
             }
+            "kubernetes" => {
+                let cluster = Kubernetes::start().map_err(missing)?;
+                (format!("kubernetes://?kubeconfig={}", cluster.administrator().display()), Box::new(cluster))
+            }
             "mysql" => {
                 let mysql = Mysql::start(Flavor::under_test(), &[]).map_err(missing)?;
                 (mysql.url(), Box::new(mysql))
@@ -74,7 +79,7 @@ impl Store {
                 (format!("zk://{}", zookeeper.member(0).client_address()), Box::new(zookeeper))
             }
             _ => bail!(
-                "unknown store {backend:?}; there are memory, local, etcd, mysql, postgres, redis and zk"
+                "unknown store {backend:?}; there are memory, local, etcd, kubernetes, mysql, postgres, redis and zk"
             ),
         };
         Ok(Self::Shared { url, servers: vec![server] })
