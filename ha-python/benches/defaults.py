@@ -90,8 +90,7 @@ def on_etcd(program: str) -> None:
 def on_postgres(released: str) -> None:
     def worker(site: str, server: servers.Server) -> Callable[[], float]:
         def measure() -> float:
-            url = f"{server.url}{'&' if '?' in server.url else '?'}namespace={new_name()}"
-            work = f"print(interfaces.items_in_python({url!r}, 'items', {ITEMS}, 16))"
+            work = f"print(interfaces.items_in_python({server.url!r}, 'items', {ITEMS}, 16))"
             path = os.pathsep.join([site, str(Path(__file__).parent), os.environ["PYTHONPATH"]])
             command = [sys.executable, "-c", f"import interfaces; {work}"]
             return float(subprocess.check_output(command, env={**os.environ, "PYTHONPATH": path}))

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import functools
 import itertools
+import os
 import statistics
 import subprocess
 import sys
@@ -46,7 +47,7 @@ _numbers = itertools.count()
 
 
 def new_name() -> str:
-    return f"bench-{next(_numbers)}"
+    return f"bench-{os.getpid()}-{next(_numbers)}"
 
 
 def timed(work: Callable[[], object]) -> float:
