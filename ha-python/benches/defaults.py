@@ -100,7 +100,9 @@ def on_postgres(released: str) -> None:
     # The release cannot read the tables of a later one, so it has a server of its own.
     with started("postgres") as server, started("postgres") as older:
         current = str(Path(hatk.__file__).parent.parent)
-        compare("python.postgres.items", 0.5, ITEMS, worker(current, server), worker(released, older))
+        compare(
+            "python.postgres.items", 0.5, ITEMS, worker(current, server), worker(released, older)
+        )
 
 
 if __name__ == "__main__":

@@ -56,7 +56,9 @@ def timed(work: Callable[[], object]) -> float:
     return time.perf_counter() - start
 
 
-def until_called(node: hatk.Node[Any], count: int, run: Callable[[Callable[[], None]], None]) -> float:
+def until_called(
+    node: hatk.Node[Any], count: int, run: Callable[[Callable[[], None]], None]
+) -> float:
     """The time until the work in `run` has reported `count` calls. It then stops the node."""
     calls, done = itertools.count(1), threading.Event()
 
@@ -180,8 +182,10 @@ class Hactl:
         if work not in COMMANDS:
             return None
         name = new_name()
-        lines = (COMMANDS[work].format(name=name, new=f"{name}-{it}") for it in range(count))
-        return timed(lambda: [self.run(line) for line in lines])
+        start = time.perf_counter()
+        for number in range(count):
+            self.run(COMMANDS[work].format(name=name, new=f"{name}-{number}"))
+        return time.perf_counter() - start
 
 
 def microseconds(time_of: Callable[[str, int], float | None], work: str, count: int) -> str:

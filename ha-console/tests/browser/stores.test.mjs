@@ -311,11 +311,11 @@ describe("the console shows the problems of `hactl status --check`", { concurren
     // Each commit rewrites the whole state.
     const put = (/** @type {number} */ at) =>
       hactlRun([...flags, "store", "put", "padding", String(at % 5), String(at).padEnd(60_000)]);
-    let isShown = false;
+    const stop = new AbortController();
     const writing = (async () => {
-      for (let at = 0; !isShown; at += 1) await put(at);
+      for (let at = 0; !stop.signal.aborted; at += 1) await put(at);
     })();
-    await shown("throttled").finally(() => (isShown = true));
+    await shown("throttled").finally(() => stop.abort());
     await writing;
   });
 });
