@@ -125,6 +125,7 @@ impl<T: DeserializeOwned> WorkSet<T> {
         let mut running = FuturesUnordered::new();
         let work = poll_fn(|cx| {
             let mut ended = Vec::new();
+            let was_running = running.len();
             loop {
                 // A refill can arrive while every handler is busy, and it wakes this task only once.
                 runner.poll_claims(cx);
@@ -149,6 +150,14 @@ impl<T: DeserializeOwned> WorkSet<T> {
                     // Their deadlines would pass while the next handlers compute.
                     Ticket::settle_all_in_background(std::mem::take(&mut ended));
                 }
+            }
+            let has_begun = running.len() > was_running;
+            if has_begun && ended.is_empty() && matches!(runner.next_ask(running.len()), Some(Ask::Room(_))) {
+                // The new handlers may end on other threads before the next poll. One request then stores
+                // their results and claims for all the room. Without this, a batch that has split in two
+                // stays split, and takes three requests.
+                cx.waker().wake_by_ref();
+                return Poll::Pending;
             }
             runner.settle_and_ask_for_more(ended, running.len(), &mut handler, cx);
             runner.ask_for_polls(running.len(), &mut handler, cx);
