@@ -84,12 +84,13 @@ fn build(workspace: &Workspace, tier: Tier) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The release build runs several times as many seeds, and takes minutes to compile.
+/// The build for speed runs several times as many seeds, and takes minutes to compile. The profile
+/// `release` is for size.
 fn simulation(workspace: &Workspace, tier: Tier, arguments: &[&str]) -> Command {
     let mut simulation = match tier {
         Tier::Ci => Command::new(workspace.target().join("debug/sim")),
         Tier::Full | Tier::Matrix => {
-            let mut cargo = workspace.cargo(["run", "--locked", "--release", "--quiet"]);
+            let mut cargo = workspace.cargo(["run", "--locked", "--profile", "bench", "--quiet"]);
             cargo.args(["--package", "ha-conformance", "--features", "sim", "--bin", "sim", "--"]);
             cargo
         }
