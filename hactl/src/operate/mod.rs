@@ -42,6 +42,7 @@ use crate::output;
 use crate::settings::{self, Flags, Role, Settings};
 
 #[derive(Debug, clap::Subcommand)]
+#[command(defer = true)]
 pub(crate) enum Command {
     /// Shows holders, waiters and problems
     Status(status::Options),
