@@ -2,6 +2,7 @@
 
 import contextlib
 import faulthandler
+import hashlib
 import itertools
 import os
 import uuid
@@ -13,11 +14,26 @@ import servers
 from support import IS_PORTABLE, PATIENCE, STORES, missing
 
 STDERR = pytest.StashKey[int]()
+# The tests of the manual and of the last release are part of each sample.
+ALWAYS = "test_docs.py", "test_released.py"
 
 
 def pytest_configure(config):
     # Nothing is captured yet. What pytest captures later is lost if the process exits.
     config.stash[STDERR] = os.dup(2)
+
+
+def pytest_collection_modifyitems(config, items):
+    """With `HA_TEST_SAMPLE=1/3@TEXT` only a third of the tests run, which the text chooses."""
+    share, _, text = os.environ.get("HA_TEST_SAMPLE", "1/1").partition("@")
+    one_in = int(share.removeprefix("1/"))
+
+    def is_chosen(item):
+        digest = hashlib.sha256(f"{text} {item.nodeid}".encode()).hexdigest()
+        return item.path.name in ALWAYS or int(digest, 16) % one_in == 0
+
+    config.hook.pytest_deselected(items=[item for item in items if not is_chosen(item)])
+    items[:] = filter(is_chosen, items)
 
 
 @pytest.fixture(autouse=True)

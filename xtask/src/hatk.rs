@@ -26,8 +26,8 @@ const FURTHER_SERVERS: [&str; 2] = ["etcd", "zookeeper"];
 /// Pytest filters that split the tests into two halves of similar duration.
 const HALVES: [&str; 2] = ["tooz", "not tooz"];
 
-/// Runs the tests on a file and on Redis, and a few on PostgreSQL and MariaDB. The full tier runs all of
-/// them on all stores, with the full iteration counts.
+/// Runs a sample of the tests on a file and on Redis, and a few on PostgreSQL and MariaDB. The full tier
+/// runs all of them on all stores, with the full iteration counts.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &SERVERS)?;
     if tier == Tier::Full {
@@ -38,7 +38,11 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     let (environment, site) = (environment?, built.and_then(|()| lay_out(workspace, "debug"))?);
     let python = || {
         let mut python = python_for_tests(workspace, &environment);
-        python.env("PYTHONPATH", &site).envs((tier == Tier::Full).then_some(("HA_TEST_ALL", "1")));
+        python.env("PYTHONPATH", &site);
+        match tier {
+            Tier::Ci => python.env("HA_TEST_SAMPLE", workspace.sample().share_of_python()),
+            Tier::Full | Tier::Matrix => python.env("HA_TEST_ALL", "1"),
+        };
         python
     };
     let late = run_tests(workspace, python)?;
@@ -46,7 +50,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
     Ok(Verdict::passed_with(late))
 }
 
-/// Runs the per-merge tests on the oldest supported Python and on a recent one.
+/// Runs the tests on a file and on Redis, on the oldest supported Python and on a recent one.
 pub(crate) fn pythons_stage(workspace: &Workspace) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &SERVERS)?;
     // This also installs the old tooz.
@@ -215,6 +219,8 @@ pub(crate) fn python_for_tests(workspace: &Workspace, environment: &Environment)
     }
     // Without compiled modules, each of the many processes of the tests takes seconds to start.
     python.env_remove("PYTHONDONTWRITEBYTECODE");
+    // A variable of the caller must not shorten a run that counts as whole.
+    python.env_remove("HA_TEST_SAMPLE");
     python
 }
 

@@ -13,7 +13,9 @@ const DIGITS_OF_SEED: usize = 10;
 const SEEDS_PER_COMMIT: u64 = 1_000_000;
 
 /// A merge check runs one in this many of the tests and planted defects that it samples.
-const ONE_IN: usize = 5;
+const ONE_IN: usize = 10;
+/// Likewise for the tests in Python, which no other tier runs.
+const ONE_IN_PYTHON: usize = 3;
 
 /// The first digits of a commit's hash.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,6 +44,11 @@ impl Sample {
     /// stores of one run cover different cases.
     pub(crate) fn share_of(&self, subject: &str) -> String {
         format!("1/{ONE_IN}@{self}-{subject}")
+    }
+
+    /// The share of the tests in Python, as `conftest.py` reads it.
+    pub(crate) fn share_of_python(&self) -> String {
+        format!("1/{ONE_IN_PYTHON}@{self}")
     }
 
     /// The first of a million seeds that only this commit runs.

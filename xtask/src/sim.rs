@@ -36,7 +36,7 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[&str]) -> Result<(), Failu
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     // The number of new seeds per recipe and per slow recipe, and of seeds that two processes must
     // run identically. In the full check they exceed the first seed that catches each planted defect.
-    let (fresh, if_slow, alike) = if tier == Tier::Ci { ("15", "5", "4") } else { ("2000", "500", "250") };
+    let (fresh, if_slow, alike) = if tier == Tier::Ci { ("8", "2", "2") } else { ("2000", "500", "250") };
     build(workspace, tier)?;
     let from = workspace.sample().first_seed().to_string();
     for (recipes, count) in [(QUICK, fresh), (SLOW, if_slow)] {

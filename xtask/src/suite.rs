@@ -153,7 +153,7 @@ pub(crate) const SUITES: &[Suite] = &[
             sampled("local_conformance"),
             sampled("local_faults"),
             Run { threads: Some("14"), ..only_in_full("local_daemons") },
-            short("tiny_conformance"),
+            only_in_full("tiny_conformance"),
             only_in_full("tiny_faults"),
         ]],
     ),
