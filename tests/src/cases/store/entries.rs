@@ -17,7 +17,7 @@ crate::case::cases! {
     get_shows_the_entry_of_exactly_that_name { guarantee: "G101" }
     a_second_creation_is_a_conflict { guarantee: "G101" }
     a_stale_stamp_changes_nothing { guarantee: "G101" }
-    a_put_stores_its_value_whatever_others_did_since_the_last_one { guarantee: "G101" }
+    a_put_replaces_what_others_wrote_since_the_last_one { guarantee: "G101" }
     a_put_changes_nothing_if_its_condition_fails { guarantee: "G101" }
     pages_show_the_whole_collection { guarantee: "G101" }
     a_transaction_is_applied_as_a_whole { guarantee: "G101" }
@@ -96,9 +96,11 @@ async fn a_stale_stamp_changes_nothing(cx: Context) {
     assert_eq!(*mine.get("a").await.unwrap().unwrap().stamp(), again);
 }
 
-async fn a_put_stores_its_value_whatever_others_did_since_the_last_one(cx: Context) {
-    let (node, other) = (cx.node("node").await, cx.node("other").await);
-    let (mine, theirs) = (entries(&node), entries(&other));
+async fn a_put_replaces_what_others_wrote_since_the_last_one(cx: Context) {
+    let node = cx.node("node").await;
+    let other = cx.node("other").await;
+    let mine = entries(&node);
+    let theirs = entries(&other);
     let put = async |name, value: &'static str| {
         mine.put(name, value).await.unwrap();
         let entry = theirs.get(name).await.unwrap().unwrap();

@@ -21,6 +21,7 @@ use crate::verbs::{Verbs, refused};
 crate::case::cases! {
     "store_doubt";
     a_creation_whose_reply_is_lost_is_no_conflict { guarantee: "G102", needs: [COMMITS] }
+    a_put_whose_reply_is_lost_writes_once { guarantee: "G102", needs: [COMMITS] }
     a_lost_request_is_applied_once_or_reported_as_not_applied { guarantee: "G102", needs: [COMMITS] }
     changes_of_a_document_are_never_lost { guarantee: "G102", needs: [COMMITS] }
     a_write_that_outlives_its_session_says_what_is_known {
@@ -88,6 +89,19 @@ async fn a_creation_whose_reply_is_lost_is_no_conflict(cx: Context) {
         assert_eq!(decided(&cx, || all.delete(&stamp)).await, Written::Done(()));
         assert_eq!(judge.read(&key("a")).await, None);
     }
+}
+
+async fn a_put_whose_reply_is_lost_writes_once(cx: Context) {
+    let node = cx.node("node").await;
+    let judge = cx.session().await;
+    let all = entries(&node);
+    script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
+    decided(&cx, || all.put("a", "1")).await;
+    let first = judge.read(&key("a")).await.unwrap();
+    assert_eq!(first.stamp().modified(), first.stamp().created(), "a second round must not write again");
+    script_commits(&cx, "node", &[CommitFault::LoseReply]).await;
+    decided(&cx, || all.put("a", "2")).await;
+    assert_eq!(judge.read(&key("a")).await.unwrap().value(), "2");
 }
 
 async fn a_lost_request_is_applied_once_or_reported_as_not_applied(cx: Context) {
