@@ -36,13 +36,15 @@ struct Endless(tokio::sync::mpsc::UnboundedSender<Begun>);
 
 struct Begun {
     grant: Grant,
+    /// Whether it was valid when the work began. On a slow store the short session can end soon after.
+    was_valid: bool,
     dropped: oneshot::Receiver<()>,
 }
 
 impl Endless {
     fn work<T>(&self, grant: Grant) -> impl Future<Output = T> + use<T> {
         let (alive, dropped) = oneshot::channel();
-        drop(self.0.send(Begun { grant, dropped }));
+        drop(self.0.send(Begun { was_valid: grant.is_valid(), grant, dropped }));
         async move {
             let _alive = alive;
             pending().await
@@ -79,7 +81,7 @@ async fn the_work_of_each_recipe_ends_with_the_validity_of_its_session(cx: Conte
     let cancellation = guard.cancellation();
 
     let blocked = block_io_thread(&node).await;
-    for Begun { grant, dropped } in running {
+    for Begun { grant, dropped, .. } in running {
         cx.within(&format!("the work of {grant:?} is dropped"), 1, dropped).await.unwrap_err();
         assert!(!grant.is_valid());
     }
@@ -88,7 +90,7 @@ async fn the_work_of_each_recipe_ends_with_the_validity_of_its_session(cx: Conte
 
     drop((guard, blocked));
     let again = cx.within("work begins in the next session", 20, begun.recv()).await.unwrap();
-    assert!(again.grant.is_valid());
+    assert!(again.was_valid);
 }
 
 async fn a_handler_and_a_run_end_at_their_own_deadlines(cx: Context) {
@@ -100,7 +102,7 @@ async fn a_handler_and_a_run_end_at_their_own_deadlines(cx: Context) {
     let run = cx.within("work begins", 20, begun.recv()).await.unwrap();
 
     let blocked = block_io_thread(&node).await;
-    for Begun { grant, dropped } in [handler, run] {
+    for Begun { grant, dropped, .. } in [handler, run] {
         cx.within(&format!("the work of {grant:?} is dropped"), 20, dropped).await.unwrap_err();
     }
     assert!(guard.is_valid(), "the work must not wait for the end of the session");
