@@ -118,7 +118,6 @@ impl Queue {
     /// Gain: 1.25 times the rate of eight threads on Redis (`cargo xtask bench peers python`).
     async fn pace<F: Future>(&self, runtime: &dyn Runtime, mut run: Pin<&mut F>) -> F::Output {
         loop {
-            let emptied = self.emptied.notified();
             let until_batch = poll_fn(|cx| match run.as_mut().poll(cx) {
                 Poll::Pending if lock(&self.receiver).len() > 1 => Poll::Ready(None),
                 polled => polled.map(Some),
@@ -126,7 +125,11 @@ impl Queue {
             if let Some(output) = until_batch.await {
                 return output;
             }
-            ha::runtime::within(runtime, BATCH_WAIT, emptied).await;
+            // Not earlier, because Python also finds the queue empty while the runner waits for the store.
+            let emptied = self.emptied.notified();
+            if !lock(&self.receiver).is_empty() {
+                ha::runtime::within(runtime, BATCH_WAIT, emptied).await;
+            }
         }
     }
 }
