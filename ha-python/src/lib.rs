@@ -1,9 +1,10 @@
 //! `hatk._native`, the part of the Python package that is written in Rust.
 //!
-//! No call blocks, and no thread of the toolkit touches Python. A call returns an `Operation`,
-//! which is a future of the toolkit. Python polls it, and in between waits for a `Bell`, which is a
-//! file descriptor. So Python waits by its own means: `poll`, asyncio, eventlet or gevent. Signals
-//! and cancellation work as they always do, and cancelling drops the future.
+//! No thread of the toolkit touches Python. A call returns an `Operation`, which is a future of the
+//! toolkit. Python polls it, and in between waits for a `Bell`, which is a file descriptor. So Python
+//! waits by its own means: `poll`, asyncio, eventlet or gevent. Signals and cancellation work as they
+//! always do, and cancelling drops the future. Only an ordinary thread blocks here, in the first
+//! milliseconds of its wait.
 //!
 //! No call runs code that is written in Python. Such code can give the interpreter's lock away, and
 //! a thread that wants it back during the exit is ended in a way that aborts on frames of Rust.

@@ -72,6 +72,24 @@ time.sleep(0.05)
     assert [output_of("-c", script) for _ in range(30 if IS_FULL else 5)][-1] == ""
 
 
+def test_the_interpreter_exits_while_daemon_threads_return_from_short_waits():
+    script = """
+import threading, time, hatk
+grant = hatk.connect("memory:").open().mutex("deploy").acquire()
+def poll():
+    while True:
+        grant.wait_lost(0.005)
+class SlowExit:
+    def __del__(self, sleep=time.sleep):
+        sleep(0.2)
+time.slow_exit = SlowExit()
+for _ in range(4):
+    threading.Thread(target=poll, daemon=True).start()
+time.sleep(0.1)
+"""
+    assert output_of("-c", script) == ""
+
+
 def test_closing_at_exit_releases_a_held_grant_without_a_word(local):
     script = """
 import atexit, sys, hatk

@@ -36,6 +36,11 @@ def until_readable(descriptor: int, timeout: float) -> None:
         _block(descriptor, min(timeout, _SIGNAL_CHECK))
 
 
+def is_green() -> bool:
+    """Whether a wait of the caller has to let other green threads run."""
+    return _runs_on_eventlet() or _runs_on_gevent()
+
+
 def yielder() -> Callable[[], None]:
     """A function by which a busy green thread lets the others run. Other threads need none."""
     library = "eventlet" if _runs_on_eventlet() else "gevent" if _runs_on_gevent() else None

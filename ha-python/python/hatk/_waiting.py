@@ -15,7 +15,7 @@ from collections.abc import Coroutine
 from typing import Any, Callable, Optional
 
 from ._errors import Error
-from ._green import until_readable
+from ._green import is_green, until_readable
 from ._native import Bell, Operation
 
 Polled = Optional[tuple[Any, ...]]
@@ -24,6 +24,8 @@ Polled = Optional[tuple[Any, ...]]
 # The hubs of green threads pass milliseconds on as a C int.
 _LONGEST_POLL = 86_400.0
 _RETRY_AFTER = 0.1
+# Most calls end sooner, and need no file descriptor. A signal's handler is at most this late.
+_MOMENT = 0.01
 
 
 class Blocking:
@@ -37,7 +39,13 @@ class Blocking:
         raise AssertionError("a blocking call never suspends")
 
     async def poll(self, operation: Operation, timeout: float | None) -> Polled:
-        deadline = None if timeout is None else time.monotonic() + timeout
+        began = time.monotonic()
+        deadline = None if timeout is None else began + timeout
+        if not is_green():
+            moment = _MOMENT if timeout is None else min(timeout, _MOMENT)
+            while (left := began + moment - time.monotonic()) > 0:
+                if (polled := operation.wait(left)) is not None:
+                    return polled
         # One for each wait, so that a signal handler can make calls of its own.
         bell = Bell()
         while (polled := operation.poll(bell, 0)) is None:
