@@ -153,6 +153,13 @@ fn note_start(
     }
     if let State::Claimed { token } = item.state {
         let start = *notes.starts.entry(id.to_owned()).or_insert(count);
-        notes.claims.entry((id.to_owned(), token)).or_insert([start, count]);
+        // A worker that keeps an item replaces its claim without reading the limits. As for any poll of a
+        // kept item, it learns of a pause by its watch.
+        let replaced = match was.map(|was| &was.state) {
+            Some(State::Claimed { token }) => notes.claims.get(&(id.to_owned(), *token)),
+            _ => None,
+        };
+        let claimed_at = replaced.map_or(count, |[_, claimed_at]| *claimed_at);
+        notes.claims.entry((id.to_owned(), token)).or_insert([start, claimed_at]);
     }
 }
