@@ -30,9 +30,7 @@ struct Cli {
     flags: Flags,
 }
 
-// Defining the flags of all commands would take half of the time until a command begins.
 #[derive(Debug, Subcommand)]
-#[command(defer = true)]
 enum Command {
     /// Runs a command only while this node leads, or holds a lock, a permit or a slot
     Run(Box<run::Options>),
@@ -54,15 +52,6 @@ enum Command {
     },
     /// Writes the manual pages into a directory
     Man { folder: PathBuf },
-}
-
-impl Cli {
-    /// The definition of the command line, with the parts that are deferred.
-    fn with_all_flags() -> clap::Command {
-        let mut cli = Self::command();
-        cli.build();
-        cli
-    }
 }
 
 pub(crate) fn run() -> ExitCode {
@@ -112,8 +101,8 @@ fn suggest_double_dash(mut error: clap::Error) -> clap::Error {
 
 /// Whether the subcommand takes a command after `--`, but the arguments have no `--`.
 fn lacks_command() -> bool {
-    let Ok(matches) = Cli::command().ignore_errors(true).try_get_matches() else { return false };
-    let cli = Cli::with_all_flags();
+    let cli = Cli::command();
+    let Ok(matches) = cli.clone().ignore_errors(true).try_get_matches() else { return false };
     let names = std::iter::successors(matches.subcommand(), |(_, matches)| matches.subcommand());
     let subcommand =
         names.map(|(name, _)| name).try_fold(&cli, |command, name| command.find_subcommand(name));
@@ -173,16 +162,6 @@ mod tests {
     #[test]
     fn the_flags_do_not_contradict_each_other() {
         Cli::command().debug_assert();
-    }
-
-    /// The doc comment of a struct of flags would replace the description of a deferred command.
-    #[test]
-    fn each_command_keeps_its_description_when_its_flags_are_defined() {
-        let built = Cli::with_all_flags();
-        for command in Cli::command().get_subcommands() {
-            let complete = built.find_subcommand(command.get_name()).unwrap();
-            assert_eq!(complete.get_about(), command.get_about(), "{}", command.get_name());
-        }
     }
 
     fn pages(folder: &Path) -> Vec<PathBuf> {

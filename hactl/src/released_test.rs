@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clap::{Arg, ArgAction, Command};
+use clap::{Arg, ArgAction, Command, CommandFactory};
 
 use super::Cli;
 
@@ -13,7 +13,7 @@ type Facts = BTreeMap<String, BTreeSet<String>>;
 
 fn facts_of_today() -> Facts {
     let mut facts = Facts::new();
-    describe(&Cli::with_all_flags(), "hactl", &mut facts);
+    describe(&Cli::command(), "hactl", &mut facts);
     facts
 }
 
@@ -22,16 +22,13 @@ fn describe(command: &Command, path: &str, facts: &mut Facts) {
     for (at, argument) in command.get_positionals().enumerate() {
         facts.insert(format!("{path} <{}>", at + 1), facts_of(argument));
     }
-    // Clap adds the help, and copies the global flags into each command.
-    let is_own =
-        |argument: &&Arg| argument.get_id() != "help" && (path == "hactl" || !argument.is_global_set());
-    for argument in command.get_arguments().filter(is_own) {
+    for argument in command.get_arguments() {
         let longs = argument.get_long().into_iter().chain(argument.get_all_aliases().unwrap_or_default());
         let spellings =
             longs.map(|long| format!("--{long}")).chain(argument.get_short().map(|it| format!("-{it}")));
         facts.extend(spellings.map(|spelling| (format!("{path} {spelling}"), facts_of(argument))));
     }
-    for below in command.get_subcommands().filter(|below| below.get_name() != "help") {
+    for below in command.get_subcommands() {
         for name in [below.get_name()].into_iter().chain(below.get_all_aliases()) {
             describe(below, &format!("{path} {name}"), facts);
         }

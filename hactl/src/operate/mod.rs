@@ -42,7 +42,6 @@ use crate::output;
 use crate::settings::{self, Flags, Role, Settings};
 
 #[derive(Debug, clap::Subcommand)]
-#[command(defer = true)]
 pub(crate) enum Command {
     /// Shows holders, waiters and problems
     Status(status::Options),

@@ -13,7 +13,7 @@ use crate::run::{Stopping, Timing};
 use crate::settings::{Settings, duration};
 use crate::setup::Setup;
 
-// The flags of `hactl install`, which are also the fields of an `[[install]]` table.
+/// The flags of `hactl install`, which are also the fields of an `[[install]]` table.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Options {
     #[command(flatten)]

@@ -56,7 +56,7 @@ pub(crate) const GROUP_PREFIX: &str = "rollout.";
 /// Leaves room for the name of a node in the name of its mutex.
 const NAME_BYTES: usize = 64;
 
-// The flags by which `render` and `install` follow a roll-out.
+/// The flags by which `render` and `install` follow a roll-out.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Following {
     /// Applies each version of this roll-out when it is this node's turn, and reports the result

@@ -220,7 +220,7 @@ pub(crate) struct Options {
     pub(super) command: Vec<OsString>,
 }
 
-// How a command is ended.
+/// How a command is ended.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Stopping {
     /// How long the command has between the stop signal and SIGKILL, on a planned stop

@@ -18,7 +18,7 @@ use crate::settings::{duration, name};
 /// The delay before retrying a failed read.
 const RETRY: Duration = Duration::from_secs(1);
 
-// What a publisher waits for.
+/// What a publisher waits for.
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Waiting")]
 pub(crate) struct Goal {
