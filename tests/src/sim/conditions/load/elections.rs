@@ -81,7 +81,7 @@ impl Node {
     }
 
     async fn hang(&self, leadership: &Leadership, fed: &Heartbeat) {
-        self.own.referee().set_hung(&self.process, true);
+        self.own.referee().begin_hang(&self.process, leadership.grant());
         self.feed(std::slice::from_ref(fed), 7).await;
         if leadership.is_valid() {
             self.violation(format_args!(
@@ -89,7 +89,7 @@ impl Node {
             ));
         }
         self.feed(std::slice::from_ref(fed), 25).await;
-        self.own.referee().set_hung(&self.process, false);
+        self.own.referee().end_hang(&self.process);
     }
 
     /// Leads alone, resigns, and then watches the vacancy come and go.

@@ -34,7 +34,7 @@ rules! {
     J5 TIMEOUTS_ARE_TRUE: Alone,
     /// A heartbeat ends a term if, and only if, it is missed during that term.
     J6 HEARTBEATS_END_TERMS: Alone,
-    /// A node whose work hangs is not elected.
+    /// A node whose work hangs is not elected, unless an operator had removed the term of that work.
     J7 HUNG_NODES_DO_NOT_LEAD: Always,
     /// An election is not vacant for longer than `VACANT_MAX` while a healthy node campaigns.
     J8 VACANCIES_ARE_SHORT: Alone,

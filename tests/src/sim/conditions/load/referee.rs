@@ -4,8 +4,8 @@ use super::{HUNG_NODES_DO_NOT_LEAD, OVERTAKING_IS_BOUNDED, ROOM_IS_KEPT, ROOM_IS
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ha_core::Token;
 use ha_core::defects::Part;
+use ha_core::{Grant, LossReason, Standing, Token};
 
 use super::{IDLE_MAX, NAME, VACANT_MAX};
 use crate::sim::grants::Held;
@@ -20,8 +20,8 @@ pub(super) struct Referee {
     room: Room,
     /// The processes that want a grant, by node.
     waiting: BTreeMap<usize, Waiting>,
-    /// The nodes whose work hangs.
-    hung: BTreeSet<usize>,
+    /// The nodes whose work hangs, each with the term of that work.
+    hung: BTreeMap<usize, Grant>,
     /// Since when there is room that a node wants.
     idle_since: Option<u64>,
     grants: u64,
@@ -115,12 +115,12 @@ impl Referee {
         }
     }
 
-    pub(super) fn set_hung(&mut self, process: &Process, is_hung: bool) {
-        if is_hung {
-            self.hung.insert(process.index);
-        } else {
-            self.hung.remove(&process.index);
-        }
+    pub(super) fn begin_hang(&mut self, process: &Process, term: Grant) {
+        self.hung.insert(process.index, term);
+    }
+
+    pub(super) fn end_hang(&mut self, process: &Process) {
+        self.hung.remove(&process.index);
     }
 
     pub(super) fn granted(&mut self, cluster: &Cluster, process: &Process) {
@@ -133,7 +133,9 @@ impl Referee {
         if used > room {
             self.violation(format!("{ROOM_IS_KEPT}: {used} of {room} are held"));
         }
-        if self.hung.contains(&process.index) {
+        // The heartbeats of a term no longer count if an operator has removed it first (G391).
+        let counts = |term: &Grant| term.standing() != Standing::Lost(LossReason::Removed);
+        if self.hung.get(&process.index).is_some_and(counts) {
             self.violation(format!(
                 "{HUNG_NODES_DO_NOT_LEAD}: {} is elected while its work hangs",
                 process.name
@@ -186,7 +188,7 @@ impl Referee {
     pub(super) fn sample(&mut self, cluster: &Cluster) {
         let now = cluster.world.now();
         let room = self.room.recent(now).min().unwrap_or(0);
-        let is_wanted = self.waiting.keys().any(|node| !self.hung.contains(node));
+        let is_wanted = self.waiting.keys().any(|node| !self.hung.contains_key(node));
         if !is_wanted || self.used(cluster) + self.room.heaviest > room {
             self.idle_since = None;
             return;
