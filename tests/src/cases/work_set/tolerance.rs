@@ -23,6 +23,7 @@ crate::case::cases! {
     a_result_from_the_outage_is_stored { guarantee: "G420", needs: [CUT] }
     a_lost_reply_does_not_end_the_claim { guarantee: "G420", needs: [CUT, COMMITS] }
     keys_and_limits_count_a_handler_in_an_outage { guarantee: "G420", needs: [CUT] }
+    a_key_fills_its_places_while_its_worker_is_away { guarantee: "G424", needs: [CUT] }
     a_cancellation_reaches_the_handler_after_the_outage { guarantee: "G420", needs: [CUT] }
     a_deadline_can_be_moved_in_an_outage_and_still_applies { guarantee: "G420", needs: [CUT] }
     a_handler_is_dropped_before_the_next_attempt { guarantee: "G421", needs: [CUT] }
@@ -146,6 +147,25 @@ async fn keys_and_limits_count_a_handler_in_an_outage(cx: Context) {
     assert!(work_of_other.claim(10).await.unwrap().is_empty());
     assert!(claim.complete(&()).await.unwrap().is_applied());
     assert_eq!(cx.within("its place is free", 20, work_of_other.next(10)).await.unwrap().len(), 1);
+}
+
+async fn a_key_fills_its_places_while_its_worker_is_away(cx: Context) {
+    let (node, other) = (cx.mortal_node(CUT_OFF).await, cx.node("other").await);
+    let work_of_other = tolerant(&other, HOUR).await;
+    work_of_other.enable_keys(OnDeadLetter::Skip).await.unwrap();
+    work_of_other.add_all(["a1", "b1", "a2", "b2"].map(|id| Item::new(id, 0).key(&id[..1]))).await.unwrap();
+    let away = work(&node).claim(2).await.unwrap();
+    assert_eq!(ids(&away), ["a1", "b1"]);
+    cut(&cx).await;
+    // The worker never learns of the limits, so it cannot let the next items start. One limit is there
+    // when its session ends, and the other comes afterwards.
+    work_of_other.set_key_limit("a", Some(2)).await.unwrap();
+    let second = cx.within("the first key runs two items", 20, work_of_other.next(10)).await.unwrap();
+    assert_eq!(ids(&second), ["a2"]);
+    work_of_other.set_key_limit("b", Some(2)).await.unwrap();
+    let second = cx.within("the other key does too", 20, work_of_other.next(10)).await.unwrap();
+    assert_eq!(ids(&second), ["b2"]);
+    assert!(away.iter().all(|claim| claim.is_valid()));
 }
 
 async fn a_cancellation_reaches_the_handler_after_the_outage(cx: Context) {

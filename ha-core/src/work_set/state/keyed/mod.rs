@@ -43,7 +43,7 @@
 //! | event | how the sequencer learns of it |
 //! |---|---|
 //! | an item has ended | its turn is in a list, as above |
-//! | an item was claimed | the claim is one of this process |
+//! | an item was claimed | the claim is one of this process, or its rescuer waits for the worker of the claim |
 //! | an item was added to a key with room | the tail says that there is room, so the addition files a notice |
 //! | the limit was raised | the change files a notice, and each worker reports its claims again |
 //! | an item was claimed above the limit | its worker *withdraws* it: the item waits again, and a notice names it |

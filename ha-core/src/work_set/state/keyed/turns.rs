@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::names::Name;
 use crate::spi::{Committed, Stamp};
+use crate::work_set::key_limits::KeyLimits;
 use crate::work_set::queues::Notice;
+use crate::work_set::record::Record;
 use crate::work_set::state::Reset;
-use crate::work_set::state::shared::held::Held;
 use crate::work_set::state::shared::workers::OwnWrites;
 
 /// It is in the [`Core`](super::Core), because a write of any part can pass a turn on.
@@ -16,7 +17,8 @@ pub(crate) struct Turns {
     pub(super) lists: VecDeque<TurnList>,
     /// The latest claim of each key that may run several items. It lets the next items get their turns.
     ///
-    /// This is not stored. If the process dies, the next claim of the item has the same effect.
+    /// This is not stored. If the process dies, the next claim of the item has the same effect. While that
+    /// has to wait for an outage tolerance, a rescuer reports the claim.
     pub(super) starts: BTreeMap<Name, Start>,
     is_sweep_due: bool,
 }
@@ -56,13 +58,12 @@ impl Turns {
         self.is_sweep_due = false;
     }
 
-    /// Notes that this process has claimed an item whose key may run further ones.
-    pub(crate) fn on_started(&mut self, held: &Held) {
-        if let Some(queue) = &held.record.queue {
-            self.put_start(
-                &queue.key,
-                Start { position: queue.position(), id: held.id.clone(), token: held.token },
-            );
+    /// Notes that the item `id` was claimed with `token`, if its key may run further ones.
+    pub(crate) fn on_started(&mut self, id: &Name, record: &Record, token: u64, limits: &KeyLimits) {
+        if let Some(queue) = &record.queue
+            && limits.of_key(&queue.key) > 1
+        {
+            self.put_start(&queue.key, Start { position: queue.position(), id: id.clone(), token });
         }
     }
 

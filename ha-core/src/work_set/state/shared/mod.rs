@@ -28,7 +28,7 @@ use std::time::Duration;
 use control::Control;
 use crashes::Crash;
 use fitness::Fitness;
-use held::{Held, Holdings};
+use held::Holdings;
 use lost_claims::LostClaims;
 use outlived::Outlived;
 use txn::{Draft, Limits, read_settings};
@@ -238,10 +238,8 @@ impl Core {
 
     /// Lets the next items of a key get their turns, if it may run more than the item of `claim`.
     pub(super) fn on_started(&mut self, claim: u64) {
-        let has_room =
-            |held: &&Held| held.record.key().is_some_and(|key| self.control.key_limits().of_key(key) > 1);
-        if let Some(held) = self.held.get(claim).filter(has_room) {
-            self.turns.on_started(held);
+        if let Some(held) = self.held.get(claim) {
+            self.turns.on_started(&held.id, &held.record, held.token, self.control.key_limits());
         }
     }
 

@@ -97,7 +97,7 @@ impl Upkeep {
     pub(super) fn tick(&mut self, core: &mut Core, now: Instant) {
         self.others_return_by = core.outage.map(Outage::others_return_by).filter(|end| now < *end);
         core.outlived.tick(now);
-        if self.rescuer.vigil.tick(now) {
+        if self.rescuer.vigil.tick(core, now) {
             self.rescuer.restart();
         }
         self.dead_retention.tick(core, now);

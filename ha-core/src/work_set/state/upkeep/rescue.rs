@@ -11,6 +11,8 @@
 //! A rescue counts as a death, unless the worker is known to have
 //! [outlived](super::super::shared::outlived) its session. It also records the
 //! [crash](super::super::shared::crashes). A list with an outage tolerance has to [wait](super::vigil) first.
+//! Meanwhile the rescuer reports its claims to the [keys](super::super::keyed), because its worker may not
+//! have done so.
 //!
 //! The rescuer also reads the own claim lists that are [in doubt](super::super::shared::held). It
 //! gives back the items in them that this process does not use, without counting an abandoned claim.
@@ -84,6 +86,8 @@ struct Found {
     /// The worker that holds its claims.
     worker: Name,
     bundle: Bundle,
+    /// How many of its claims this round has reported to their keys.
+    reported: usize,
 }
 
 #[derive(Debug)]
@@ -98,6 +102,8 @@ enum Action {
     ReadLists,
     /// Confirms that the worker of this list is absent, so that the wait for it can begin.
     Probe(Found),
+    /// Reads further items of this list, which has to wait, to report their claims.
+    ReadWaiting(Found),
     /// Reads as many items of this list as fit into a request.
     ReadItems(Found),
     /// Opens the items in a new list, and shortens or deletes the claim list of `worker`.
@@ -211,6 +217,11 @@ impl Rescuer {
         }
         while let Some(found) = self.found.pop_front() {
             match found.advice(&mut self.vigil, core, now) {
+                Advice::Wait if found.has_unreported(core) => {
+                    let ids = found.unreported(core).map(|(_, id)| id);
+                    let txn = read_items(Txn::new(), &core.collections, ids);
+                    return Some((self.step(Action::ReadWaiting(found)), txn));
+                }
                 Advice::Wait => {}
                 Advice::Probe => {
                     let txn = Vigil::probe(&found.worker, core);
@@ -273,7 +284,7 @@ impl Rescuer {
         out: &mut Outputs,
     ) -> Option<(Step, Txn)> {
         match action {
-            Action::ReadLists | Action::ReadTallies if round != self.round => {}
+            Action::ReadLists | Action::ReadWaiting(_) | Action::ReadTallies if round != self.round => {}
             Action::ReadLists => {
                 if let Some(lists) = committed.reads.first() {
                     self.on_lists_read(lists, core, claimer);
@@ -284,6 +295,10 @@ impl Rescuer {
                 if round == self.round {
                     self.found.push_front(found);
                 }
+            }
+            Action::ReadWaiting(mut found) => {
+                found.report(&found_items(committed), core);
+                self.found.push_front(found);
             }
             Action::ReadItems(found) => {
                 let items = found_items(committed);
@@ -331,7 +346,7 @@ impl Rescuer {
             }
             Action::InheritTallies(_) => self.next_phase(claimer),
             Action::Probe(_) => self.is_incomplete = true,
-            Action::ReadLists | Action::ReadItems(_) | Action::ReadTallies => {}
+            Action::ReadLists | Action::ReadWaiting(_) | Action::ReadItems(_) | Action::ReadTallies => {}
         }
     }
 
@@ -374,7 +389,7 @@ impl Rescuer {
             self.is_incomplete = true;
             return;
         }
-        self.found.push_back(Found { stamp: entry.stamp().clone(), worker, bundle });
+        self.found.push_back(Found { stamp: entry.stamp().clone(), worker, bundle, reported: 0 });
     }
 
     fn is_skipped(&self, worker: &Name, core: &Core) -> bool {
@@ -468,6 +483,29 @@ impl Found {
             }
             _ => Advice::Rescue,
         }
+    }
+
+    /// Only keys with limits wait for such reports.
+    fn has_unreported(&self, core: &Core) -> bool {
+        core.control.key_limits().are_used() && self.reported < self.bundle.len()
+    }
+
+    /// The next claims to report, as many as one request can read.
+    fn unreported<'a>(&'a self, core: &Core) -> impl Iterator<Item = (&'a Name, &'a Name)> + use<'a> {
+        self.bundle.items().skip(self.reported).take(core.limits.items)
+    }
+
+    /// Lets the next items of each key get their turns, as the worker would have done.
+    fn report(&mut self, items: &Items, core: &mut Core) {
+        for (list, id) in self.unreported(core) {
+            if let Some((_, record)) = items.get(id)
+                && record.is_open_in(list)
+                && core.is_within_key_limit(record)
+            {
+                core.turns.on_started(id, record, self.stamp.created().as_u64(), core.control.key_limits());
+            }
+        }
+        self.reported += core.limits.items;
     }
 
     fn read_items(&self, core: &Core) -> Txn {

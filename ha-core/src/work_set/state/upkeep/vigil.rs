@@ -13,7 +13,7 @@ use crate::log;
 use crate::names::Name;
 use crate::session::bridge;
 use crate::session::crashes::crashes;
-use crate::spi::{Committed, Listing, Page, Txn};
+use crate::spi::{Committed, Listing, Page, Stamp, Txn};
 use crate::time::Instant;
 use crate::visible::Visible;
 use crate::work_set::state::Core;
@@ -24,6 +24,8 @@ pub(crate) struct Vigil {
     absent: BTreeMap<Name, Absence>,
     /// When the first wait ends.
     next_end: Option<Instant>,
+    /// The settings when the waits began. Later ones may give the keys of the waiting claims more room.
+    settings: Option<Stamp>,
 }
 
 #[derive(Debug)]
@@ -54,6 +56,9 @@ impl Vigil {
         absence.is_needed = true;
         match absence.since.map(|since| since + bridge::wait_for(tolerance)) {
             Some(end) if now < end => {
+                if self.next_end.is_none() {
+                    self.settings = core.control.stamp().cloned();
+                }
                 self.next_end = Some(self.next_end.map_or(end, |first| first.min(end)));
                 Advice::Wait
             }
@@ -91,9 +96,9 @@ impl Vigil {
         self.next_end
     }
 
-    /// Returns whether a wait has ended.
-    pub(super) fn tick(&mut self, now: Instant) -> bool {
-        self.next_end.take_if(|end| *end <= now).is_some()
+    /// Returns whether the lists that wait need a new round: a wait has ended, or the settings have changed.
+    pub(super) fn tick(&mut self, core: &Core, now: Instant) -> bool {
+        self.next_end.take_if(|end| *end <= now || self.settings.as_ref() != core.control.stamp()).is_some()
     }
 }
 
