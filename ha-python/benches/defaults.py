@@ -97,7 +97,7 @@ def on_postgres(released: str) -> None:
 
         return measure
 
-    # The release cannot read the tables of a later one, so it has a server of its own.
+    # In a shared database, the release would call the SQL functions of the working tree.
     with started("postgres") as server, started("postgres") as older:
         current = str(Path(hatk.__file__).parent.parent)
         compare(

@@ -95,11 +95,15 @@ impl Comparison {
     /// Each comparison has a new server, so that none depends on those before it.
     fn measure(&self, peers: &[(Library, &'static str)]) -> Result<Row, Failure> {
         let &Self { part, store, work, ours, .. } = self;
-        let server =
-            if work == UnpinnedLock { Server::start_unpinned(store)? } else { Server::start(store)? };
+        let new_server = if work == UnpinnedLock { Server::start_unpinned } else { Server::start };
+        let server = new_server(store)?;
+        // In a shared database, the release would call the SQL functions of the working tree.
+        let needs_own = matches!((store, peers), (Postgres, [(Released(_), _)]));
+        let of_release = needs_own.then(|| new_server(store)).transpose()?;
         let libraries = Vec::from_iter([ours].into_iter().chain(peers.iter().map(|(peer, _)| *peer)));
         let mut contenders = Vec::new();
         for library in &libraries {
+            let server = of_release.as_ref().filter(|_| *library != ours).unwrap_or(&server);
             let start = |_| Process::start(*library, server.endpoint(), TTL);
             let mut processes = (0..work.processes()).map(start).collect::<Result<Vec<_>, _>>()?;
             warm_up(store, &mut processes[0])?;

@@ -96,7 +96,8 @@ impl Library {
     fn address(self, endpoint: Endpoint<'_>) -> String {
         let Endpoint { store, address, kubeconfig, .. } = endpoint;
         match (self, store) {
-            (Self::Released(ours), _) => ours.address(endpoint),
+            // The release does not check durability, and refuses the option.
+            (Self::Released(ours), _) => ours.address(endpoint).replace("&durability=none", ""),
             (Self::Ours | Self::OursPlain | Self::OursStream | Self::Hatk | Self::HatkThreads, _) => {
                 endpoint.url()
             }
