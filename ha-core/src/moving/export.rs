@@ -19,7 +19,7 @@ use crate::token::Token;
 
 /// Exports a namespace that is in use.
 pub(super) async fn of_open(run: &Run<'_>, from: &Endpoint, file: impl Write) -> Result<Summary, Error> {
-    let link = run.connect(from, Access::Read).await?;
+    let link = run.retry_step(|| run.connect(from, Access::Read)).await?;
     link.flush().await?;
     // What a call-off has left of a copy may be the last one. Its lists need not match its items.
     let namespace = Namespace::read(&link).await?;
@@ -76,7 +76,7 @@ pub(super) async fn of_retired(
     id: String,
     file: impl Write,
 ) -> Result<Summary, Error> {
-    let link = run.connect_source(from).await?;
+    let link = run.retry_step(|| run.connect_source(from)).await?;
     let mut source = Source::read(run, &link).await?;
     if !source.namespace.retirement().is_some_and(|it| it.id == id && it.is_sealed) {
         return Err(link.changed());

@@ -72,7 +72,7 @@ pub(super) async fn write<'a>(
 
 /// Creates the pause in a session of its own. Waits while another backup has it.
 async fn pause_cleaners(run: &Run<'_>, from: &Endpoint) -> Result<(Arc<Link>, Stamp), Error> {
-    let link = run.connect(from, Access::Write).await?;
+    let link = run.retry_step(|| run.connect(from, Access::Write)).await?;
     let mut backoff = Backoff::patient();
     loop {
         let txn = Txn::new().create_owned(work_set::backup::pause(), "", Naming::Reusable);

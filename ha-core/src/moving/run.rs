@@ -75,15 +75,24 @@ impl<'a> Run<'a> {
         self.connect(endpoint, Access::Write).await.map_err(if_source_is_full)
     }
 
-    /// Makes attempts until one succeeds, or fails for good.
+    /// Makes attempts until one succeeds, or fails for good. Each attempt has its own sessions.
     pub(super) async fn retry<T, F>(&self, attempt: impl Fn() -> F) -> Result<T, Error>
+    where
+        F: Future<Output = Result<T, Error>>,
+    {
+        self.retry_step(|| async { self.finish(Box::pin(attempt()).await).await }).await
+    }
+
+    /// Like [`retry`](Self::retry), but sessions stay open. An export connects with it, because it cannot
+    /// take back what it has written, and so has only one attempt.
+    pub(super) async fn retry_step<T, F>(&self, step: impl Fn() -> F) -> Result<T, Error>
     where
         F: Future<Output = Result<T, Error>>,
     {
         let give_up = self.runtime.now() + self.mover.connect_timeout;
         let mut backoff = Backoff::urgent();
         loop {
-            let error = match self.finish(Box::pin(attempt()).await).await {
+            let error = match step().await {
                 Ok(value) => return Ok(value),
                 Err(error) => error,
             };

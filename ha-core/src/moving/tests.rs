@@ -108,6 +108,30 @@ impl Session for Plain<Arc<dyn Session>> {
     }
 }
 
+/// A store that opens a session only at every `period`th attempt.
+#[derive(Debug)]
+struct Overloaded {
+    inner: MemoryBackend,
+    period: u64,
+    attempts: AtomicU64,
+}
+
+#[async_trait]
+impl Backend for Overloaded {
+    // Not forwarded: `on_token_base`, which a store in memory does not use.
+
+    fn capabilities(&self) -> &Capabilities {
+        self.inner.capabilities()
+    }
+
+    async fn open_session(&self, request: SessionRequest) -> Result<Arc<dyn Session>, Error> {
+        if !(self.attempts.fetch_add(1, Ordering::Relaxed) + 1).is_multiple_of(self.period) {
+            return Err(Error::new(ErrorKind::Unavailable, "open a session").because("too many connections"));
+        }
+        self.inner.open_session(request).await
+    }
+}
+
 fn runtime() -> Arc<dyn Runtime> {
     Arc::new(TokioRuntime::current().unwrap())
 }
@@ -131,6 +155,10 @@ fn plain(store: &MemoryBackend, bytes_max: u64) -> Endpoint {
 
 fn limited(store: &MemoryBackend, limits: &Arc<Limits>) -> Endpoint {
     Endpoint::new(Arc::new(Plain { inner: store.clone(), limits: Arc::clone(limits) }))
+}
+
+fn overloaded(store: &MemoryBackend, period: u64) -> Endpoint {
+    Endpoint::new(Arc::new(Overloaded { inner: store.clone(), period, attempts: AtomicU64::new(0) }))
 }
 
 async fn node(store: &MemoryBackend) -> Coordinator {
@@ -258,6 +286,23 @@ async fn a_backup_shows_the_state_of_its_beginning() {
     let mover = mover().on_progress(move |_| _ = faults.delete("default", &key));
     assert_eq!(mover.export(&end(&store), Vec::new()).await.unwrap().entries, 100);
     assert_eq!(mover.export(&end(&store), Vec::new()).await.unwrap().entries, 99);
+}
+
+#[tokio::test]
+async fn a_backup_waits_for_its_store_until_the_connect_timeout() {
+    let store = MemoryBackend::new();
+    store_values(&store, 0..3).await;
+    assert_eq!(mover().export(&overloaded(&store, 3), Vec::new()).await.unwrap().entries, 3);
+    let impatient = mover().connect_timeout(SECOND / 10);
+    let error = impatient.export(&overloaded(&store, u64::MAX), Vec::new()).await.unwrap_err();
+    assert!(error.to_string().contains("too many connections"), "{error}");
+}
+
+#[tokio::test]
+async fn an_export_waits_for_the_store_that_it_has_retired() {
+    let store = MemoryBackend::new();
+    store_values(&store, 0..3).await;
+    assert_eq!(mover().retire_and_export(&overloaded(&store, 3), Vec::new()).await.unwrap().entries, 3);
 }
 
 #[tokio::test]
