@@ -20,7 +20,7 @@ use tokio_postgres::Client;
 use crate::clients::connect;
 
 pub(crate) const NAMES: [&str; 3] = ["db-1", "db-2", "db-3"];
-pub(crate) const PARTS: [&str; 3] = ["keeper", "sentinel", "proxy"];
+const PARTS: [&str; 3] = ["keeper", "sentinel", "proxy"];
 pub(crate) const PASSWORD: &str = r"it's a \ secret";
 pub(crate) const TTL: &str = "3s";
 const STORE: &str = "etcd://192.0.2.1,192.0.2.2,192.0.2.3";

@@ -9,7 +9,7 @@ use ha_postgres::plan::Phase;
 use tokio::time::timeout;
 
 use crate::clients::{Clients, Verdict};
-use crate::hosts::{PARTS, Site, connect_console, shell, until};
+use crate::hosts::{Site, connect_console, shell, until};
 
 pub(crate) async fn init_refuses_a_replica_that_lags_also_in_a_new_store(logs: &Path) {
     let mut site = Site::start(logs, None).await;
@@ -20,25 +20,14 @@ pub(crate) async fn init_refuses_a_replica_that_lags_also_in_a_new_store(logs: &
     clients.are_served(&site).await;
     site.says("status", "NOT HEALTHY: fewer than two standbys").await;
 
-    // The store and the primary are lost. The other daemons notice that, and exit.
+    // The store and the primary are lost. The other daemons go on with the empty store.
     site.hosts.iter_mut().for_each(|host| drop(host.parts.remove("etcd")));
     site.hosts[0].stop_keeper();
     for host in &mut site.hosts {
         fs::remove_dir_all(host.folder.with_extension("etcd")).unwrap();
         host.start_etcd();
     }
-    for host in &mut site.hosts {
-        for part in PARTS {
-            until("the exit", async || {
-                host.parts.get_mut(part).is_none_or(|it| !it.is_running()).then_some(())
-            })
-            .await;
-        }
-    }
-    for host in &mut site.hosts {
-        ["sentinel", "proxy"].into_iter().for_each(|part| host.start(part));
-    }
-    site.hosts[1..].iter_mut().for_each(|host| host.start("keeper"));
+    site.hosts[2].start("keeper");
     site.console = connect_console().await;
     for host in ["db-2", "db-3"] {
         site.says("status", &format!("{host} has halted at")).await;
