@@ -11,8 +11,10 @@ use std::time::Duration;
 
 use futures_util::stream;
 use ha_core::Error;
+use ha_core::backend::EndReason;
 use ha_core::log;
 use ha_core::spi::{Txn, WatchEvent, WatchStream};
+use tokio::sync::oneshot;
 
 use crate::client::{Connection, Countdown, Kv, Lane, Read, Step, TxnRequest};
 use crate::error::{Failure, FailureKind};
@@ -32,21 +34,28 @@ pub(crate) fn partner(lease: i64) -> i64 {
 impl SessionInner {
     /// Waits until no holder believes in a session whose end this one may have seen. It also returns if
     /// this session ends.
-    pub(crate) async fn outlast_revoked(&self) {
-        let Some(checked) = &self.witnessed else { return };
+    pub(crate) async fn outlast_revoked(self: &Arc<Self>) {
         let seen = self.seen().revision;
-        let mut checked = checked.lock().await;
-        while *checked < seen {
-            match self.context.persist(OPERATION, || Box::pin(self.check_witnesses())).await {
-                Ok(Some(revision)) => *checked = revision.max(seen),
-                Ok(None) => self.runtime().sleep_until(self.client.now() + LOOK_AGAIN).await,
-                Err(_ended) => return,
+        if self.witnessed.as_ref().is_none_or(|it| it.try_lock().is_ok_and(|checked| *checked >= seen)) {
+            return;
+        }
+        // The checks take turns, so each runs as a task. A watch that nobody reads would keep its turn.
+        let (mut done, is_done) = oneshot::channel();
+        let session = Arc::clone(self);
+        self.context.spawn("etcd-witnesses", async move {
+            tokio::select! {
+                biased;
+                () = done.closed() => {}
+                () = session.check_up_to(seen) => done.send(()).unwrap_or_default(),
             }
+        });
+        if is_done.await.is_err() {
+            self.end(EndReason::Other("the runtime of the session has ended"));
         }
     }
 
     /// The same, if the answer to `txn` can lead to a grant.
-    pub(crate) async fn outlast_before(&self, txn: &Txn) {
+    pub(crate) async fn outlast_before(self: &Arc<Self>, txn: &Txn) {
         if self.witnessed.is_some() && (txn.is_granting() || !txn.reads().is_empty()) {
             Box::pin(self.outlast_revoked()).await;
         }
@@ -72,6 +81,18 @@ impl SessionInner {
             && let Err(failure) = self.revoke(partner(lease)).await
         {
             log::debug!(session = %self.id(), %failure, "a witness is left to the other processes");
+        }
+    }
+
+    async fn check_up_to(&self, seen: u64) {
+        let Some(checked) = &self.witnessed else { return };
+        let mut checked = checked.lock().await;
+        while *checked < seen {
+            match self.context.persist(OPERATION, || Box::pin(self.check_witnesses())).await {
+                Ok(Some(revision)) => *checked = revision.max(seen),
+                Ok(None) => self.runtime().sleep_until(self.client.now() + LOOK_AGAIN).await,
+                Err(_ended) => return,
+            }
         }
     }
 

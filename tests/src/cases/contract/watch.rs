@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use ha_core::spi::{Naming, Session, Stamp, Txn, WatchEvent, WatchTarget};
 
 use super::{delete, update};
@@ -36,6 +37,7 @@ crate::case::cases! {
     a_watch_that_keeps_order_shows_no_entry_before_an_older_one { guarantee: "G393" }
     a_burst_of_changes_converges_with_a_slow_consumer { guarantee: "G36" }
     a_consumer_that_does_not_read_holds_up_nobody { guarantee: "G36" }
+    an_abandoned_read_of_a_watch_holds_up_no_request { guarantee: "G36" }
 }
 
 fn collection(cx: &Context) -> WatchTarget {
@@ -396,6 +398,24 @@ async fn a_consumer_that_does_not_read_holds_up_nobody(cx: Context) {
     converges(&cx, &mut awake, &*writer).await;
     converges(&cx, &mut asleep, &*writer).await;
     assert!(asleep.items() < rounds, "{} events were buffered for an idle consumer", asleep.items());
+}
+
+/// A `select!` leaves a watch like this when another branch wins.
+async fn an_abandoned_read_of_a_watch_holds_up_no_request(cx: Context) {
+    let (watcher, writer) = (cx.session().await, cx.session().await);
+    let mut mirror = Mirror::open(&*watcher, collection(&cx)).await;
+    for round in 0..5 {
+        writer.put(&cx.key("c", &round.to_string()), "").await;
+        // The read then probably finds an event.
+        tokio::time::sleep(Duration::from_millis(50)).await;
+        assert_ne!(mirror.step().now_or_never(), Some(false));
+        let requests = async {
+            watcher.own(&cx.key("other", &round.to_string()), "").await;
+            watcher.all(&cx.collection("c")).await
+        };
+        assert_eq!(cx.within("the session answers", 5, requests).await.len(), round + 1);
+    }
+    converges(&cx, &mut mirror, &*writer).await;
 }
 
 /// Any backend has to deliver all entries. The order is checked only where it is declared.
