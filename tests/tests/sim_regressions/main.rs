@@ -112,6 +112,14 @@ fn a_conflict_from_an_earlier_round_of_a_rescue_hides_no_claim_list() {
 }
 
 #[test]
+fn work_whose_task_is_dropped_keeps_no_key() {
+    let mut settings = Settings::default();
+    settings.condition = Some(Subject::Load);
+    let report = run(Subject::WorkSet, 53_953_604_618_000_025, settings);
+    assert!(report.violations.is_empty(), "{report}");
+}
+
+#[test]
 fn a_busy_writer_behind_a_slow_webhook_starves_no_other_node() {
     seeds_pass(Subject::Cas, &[2_057, 923_762_712_639_000_317]);
 }

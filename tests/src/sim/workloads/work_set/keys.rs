@@ -40,6 +40,18 @@ pub(super) struct Work {
     began: u64,
 }
 
+/// Takes a [`Work`] out of the notes, also if its task is dropped.
+struct Working {
+    referee: Referee,
+    number: u64,
+}
+
+impl Drop for Working {
+    fn drop(&mut self) {
+        self.referee.notes().keyed.remove(&self.number);
+    }
+}
+
 impl Node<Worker> {
     pub(super) async fn fill_queues(self, on_dead_letter: OnDeadLetter) {
         let work = &self.own.work;
@@ -90,12 +102,11 @@ impl Node<Worker> {
             grant: attempt.grant(),
             began: self.world.now(),
         };
-        let number = self.own.referee.begin_keyed(work);
-        let node = self.with((self.own.referee.clone(), attempt.key_guard()));
+        let node = self.with((self.own.referee.begin_keyed(work), attempt.key_guard()));
         self.spawn(async move {
             // It ends just before its handler, which would otherwise wait for it.
             node.sleep(span.saturating_sub(Duration::from_nanos(1))).await;
-            node.own.0.notes().keyed.remove(&number);
+            drop(node);
         });
     }
 }
@@ -155,8 +166,8 @@ impl Referee {
         }
     }
 
-    /// Checks the start of `work`. Returns its number in the notes.
-    fn begin_keyed(&self, work: Work) -> u64 {
+    /// Checks the start of `work`. It counts as running until the returned value is dropped.
+    fn begin_keyed(&self, work: Work) -> Working {
         let notes = &mut *self.notes();
         let others = notes.keyed.values().filter(|it| it.key == work.key && self.keeps_key(it, notes));
         let others = Vec::from_iter(others.map(|it| (&it.process.name, &it.grant)));
@@ -171,7 +182,7 @@ impl Referee {
         );
         let number = self.recorder.number();
         notes.keyed.insert(number, work);
-        number
+        Working { referee: self.clone(), number }
     }
 
     fn keeps_key(&self, work: &Work, notes: &Notes) -> bool {
