@@ -25,6 +25,9 @@ const PROSE: [&str; 8] = [
     LISTING,
 ];
 
+/// No suite runs the simulator.
+const SIMULATOR: &str = "tests/src/sim";
+
 /// A hash of the names and contents of the files of `part`. It is the same on every machine.
 pub(super) fn hash(workspace: &Workspace, part: Stage) -> Result<String, Failure> {
     let mut hash = sha1_smol::Sha1::new();
@@ -44,6 +47,7 @@ fn files(workspace: &Workspace, part: Stage) -> Result<Vec<PathBuf>, Failure> {
         files.retain(|file| is_listing(file) || !PROSE.iter().any(|path| file.starts_with(path)));
     }
     let Some(suite) = part.suite() else { return Ok(files) };
+    files.retain(|file| !file.starts_with(SIMULATOR));
     let packages = workspace.packages()?;
     let runs = |name: &str| suite.runs(Tier::Full).any(|run| run.program == name);
     files.retain(|file| {
@@ -75,6 +79,13 @@ mod tests {
         assert!(!reads("zk-single", "ha-backend-etcd/tests/conformance.rs"));
         assert!(!reads("zk-single", "ha-core/src/lock/tests/exhaustive.rs"));
         assert!(reads("clippy", "ha-backend-etcd/tests/conformance.rs"));
+    }
+
+    #[test]
+    fn the_simulator_concerns_no_suite() {
+        let file = "tests/src/sim/run.rs";
+        assert!(reads("sim-seeds", file) && reads("test-quick", file));
+        assert!(!reads("zk-single", file));
     }
 
     #[test]
