@@ -39,7 +39,7 @@ impl SessionInner {
         if self.witnessed.as_ref().is_none_or(|it| it.try_lock().is_ok_and(|checked| *checked >= seen)) {
             return;
         }
-        // The checks take turns, so each runs as a task. A watch that nobody reads would keep its turn.
+        // The checks take turns, so each runs as a task. An unread watch would keep its turn.
         let (mut done, is_done) = oneshot::channel();
         let session = Arc::clone(self);
         self.context.spawn("etcd-witnesses", async move {
