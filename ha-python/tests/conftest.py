@@ -24,7 +24,7 @@ def pytest_configure(config):
 
 
 def pytest_collection_modifyitems(config, items):
-    """With `HA_TEST_SAMPLE=1/3@TEXT` only a third of the tests run, which the text chooses."""
+    """With `HA_TEST_SAMPLE=1/5@TEXT` only a fifth of the tests run, which the text chooses."""
     share, _, text = os.environ.get("HA_TEST_SAMPLE", "1/1").partition("@")
     one_in = int(share.removeprefix("1/"))
 

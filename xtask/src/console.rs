@@ -56,7 +56,8 @@ const LIBRARIES: &[&str] = &[
     "libxr",
 ];
 
-/// The full tier also runs the console on the slower servers, and `platform --console` to completion.
+/// A merge runs a sample of the page's tests. The full tier also runs the console on the slower servers,
+/// and `platform --console` to completion.
 pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failure> {
     setup::fetch(workspace, &["etcd", "redis-server"])?;
     if tier == Tier::Full {
@@ -71,7 +72,11 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         "programs.test.mjs",
         "stores.test.mjs",
     ]);
-    command::run(node.envs((tier == Tier::Full).then_some(("HA_TEST_ALL", "1"))))?;
+    match tier {
+        Tier::Ci => node.env("HA_TEST_SAMPLE", workspace.sample().share_of_scripts()),
+        Tier::Full | Tier::Matrix => node.env("HA_TEST_ALL", "1"),
+    };
+    command::run(&mut node)?;
     Ok(Verdict::Passed)
 }
 

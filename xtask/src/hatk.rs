@@ -40,7 +40,7 @@ pub(crate) fn stage(workspace: &Workspace, tier: Tier) -> Result<Verdict, Failur
         let mut python = python_for_tests(workspace, &environment);
         python.env("PYTHONPATH", &site);
         match tier {
-            Tier::Ci => python.env("HA_TEST_SAMPLE", workspace.sample().share_of_python()),
+            Tier::Ci => python.env("HA_TEST_SAMPLE", workspace.sample().share_of_scripts()),
             Tier::Full | Tier::Matrix => python.env("HA_TEST_ALL", "1"),
         };
         python

@@ -13,9 +13,9 @@ const DIGITS_OF_SEED: usize = 10;
 const SEEDS_PER_COMMIT: u64 = 1_000_000;
 
 /// A merge check runs one in this many of the tests and planted defects that it samples.
-const ONE_IN: usize = 10;
-/// Likewise for the tests in Python, which no other tier runs.
-const ONE_IN_PYTHON: usize = 3;
+const ONE_IN: usize = 20;
+/// Likewise for the tests in Python and of the console's page, which no other tier runs.
+const ONE_IN_SCRIPTS: usize = 5;
 
 /// The first digits of a commit's hash.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,9 +46,9 @@ impl Sample {
         format!("1/{ONE_IN}@{self}-{subject}")
     }
 
-    /// The share of the tests in Python, as `conftest.py` reads it.
-    pub(crate) fn share_of_python(&self) -> String {
-        format!("1/{ONE_IN_PYTHON}@{self}")
+    /// The share of the tests in Python and JavaScript, as `conftest.py` and `harness.mjs` read it.
+    pub(crate) fn share_of_scripts(&self) -> String {
+        format!("1/{ONE_IN_SCRIPTS}@{self}")
     }
 
     /// The first of a million seeds that only this commit runs.

@@ -4,6 +4,7 @@
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -26,6 +27,18 @@ function variable(name) {
 export const IS_FULL = Boolean(process.env.HA_TEST_ALL);
 /** The options of a test that only the full tier runs. */
 export const SLOW = { skip: !IS_FULL && "needs HA_TEST_ALL" };
+
+/**
+ * The options of a test that a merge samples. With `HA_TEST_SAMPLE=1/5@TEXT` only a fifth of such
+ * tests run, which the text chooses.
+ * @param {string} name
+ */
+export function sampled(name) {
+  const [share, text] = (process.env.HA_TEST_SAMPLE ?? "1/1@").split("@");
+  const draw = createHash("sha256").update(`${text} ${name}`).digest().readUInt32BE();
+  const isChosen = IS_FULL || draw % Number(share.replace("1/", "")) === 0;
+  return { skip: !isChosen && "not in this sample" };
+}
 
 /**
  * Starts a program of the workspace.

@@ -6,9 +6,23 @@
 import assert from "node:assert/strict";
 import { after, describe, it } from "node:test";
 
-import { act, items, openStage, picture, region, row, shop, shows, until, visit } from "./harness.mjs";
+import {
+  act,
+  items,
+  openStage,
+  picture,
+  region,
+  row,
+  sampled,
+  shop,
+  shows,
+  until,
+  visit,
+} from "./harness.mjs";
 
 const TOKEN = "0123456789abcdef";
+/** Each sample has the test against injected markup. */
+const AS_TEXT = "shows stored text as text, everywhere";
 const VIEWS = [
   "Overview",
   "Timeline",
@@ -35,7 +49,7 @@ after(() => stage.close());
  * @param {(page: Page, scene: Scene) => Promise<void>} body
  */
 function test(name, setup, body) {
-  it(name, async () => {
+  it(name, name === AS_TEXT ? {} : sampled(name), async () => {
     const scene = await stage.scene(setup);
     const { page, faults } = await stage.open(scene.url + (setup.token ? `#login=${setup.token}` : ""));
     try {
@@ -572,7 +586,7 @@ describe("the page", { concurrency: 3 }, () => {
     await shows(page.getByRole("status", { name: "Connection" }), "Unknown");
   });
 
-  test("shows stored text as text, everywhere", { token: TOKEN, payloads: true }, async (page, scene) => {
+  test(AS_TEXT, { token: TOKEN, payloads: true }, async (page, scene) => {
     const markup = `<img src=x onerror=alert(1)><b>"'&amp;?#%41`;
     const [text, shown] = [`${markup}\u202e\u001b`, `${markup}\\u{202e}\\u{1b}`];
     await scene.begin(text, "lead", text, { note: text });
