@@ -112,6 +112,11 @@ fn a_conflict_from_an_earlier_round_of_a_rescue_hides_no_claim_list() {
 }
 
 #[test]
+fn the_turn_of_a_worker_that_crashes_late_may_wait_for_its_session() {
+    seeds_pass(Subject::Keys, &[442_126_185_563_000_250]);
+}
+
+#[test]
 fn work_whose_task_is_dropped_keeps_no_key() {
     let mut settings = Settings::default();
     settings.condition = Some(Subject::Load);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Arguments;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -80,6 +81,8 @@ pub(crate) struct Cluster {
     pub(crate) broken: Mutex<Option<usize>>,
     /// The processes that have ended.
     pub(crate) ended: Ended,
+    /// When a process last crashed.
+    pub(super) crashed_at: AtomicU64,
     /// The steps of the assignors of partitions.
     pub(crate) steps: Arc<Steps>,
     /// The items of the work-set, as the store has them.
@@ -132,6 +135,7 @@ impl Cluster {
             nemesis,
             broken: Mutex::default(),
             ended: Ended::default(),
+            crashed_at: AtomicU64::new(0),
             steps: Arc::default(),
             items: Arc::default(),
             collections,
@@ -381,6 +385,12 @@ impl Cluster {
     /// The instant after which no fault or slow message remains.
     pub(crate) fn calm_at(&self) -> u64 {
         self.recorder.start() + nanos(self.plan.safety + self.plan.conditions.slow_max.max(self.plan.ttl * 3))
+    }
+
+    /// When the sessions of the processes that have crashed so far have ended. That can be after
+    /// [`calm_at`](Self::calm_at), because a replaced process is killed late.
+    pub(crate) fn crashes_noticed_at(&self) -> u64 {
+        self.crashed_at.load(Ordering::Relaxed) + nanos(self.plan.ttl)
     }
 
     pub(crate) fn until_calm(&self) -> Duration {

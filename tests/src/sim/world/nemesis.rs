@@ -1,5 +1,6 @@
 //! The nemesis, which injects faults into the nodes, their connections and the store.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
@@ -368,6 +369,7 @@ impl Cluster {
             return;
         }
         self.counters.add(Counter::Crashed);
+        self.crashed_at.store(self.world.now(), Ordering::Relaxed);
         // Requests that its destructors send must not leave the machine.
         process.link.cut(true, true);
         self.recorder.exited(process, Event::Crashed);

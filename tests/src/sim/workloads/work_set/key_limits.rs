@@ -116,8 +116,10 @@ impl Referee {
             || (0..self.plan.nodes).any(|node| self.is_broken(node));
         let has_room = (1..limit).contains(&(admitted.len() as u64)) && all_run && !is_excused;
         if let Some(since) = notes.unused_room.get(key) {
+            // The turns of a crashed worker wait for the end of its session.
+            let due = self.calm_at().max(self.crashes_noticed_at()).max(*since);
             self.require(
-                now <= self.calm_at().max(*since) + nanos(FILL),
+                now <= due + nanos(FILL),
                 format_args!("{ROOM_IS_USED}: {key} has had a free place since {since}"),
             );
         }
