@@ -4,6 +4,7 @@ use bytes::Bytes;
 
 use super::record::{Page, encode};
 use crate::fuzz::{self, entry};
+use crate::spi::SessionId;
 
 #[test]
 fn a_page_is_read_back_and_a_mutated_one_yields_no_more_bytes_than_it_has() {
@@ -11,7 +12,7 @@ fn a_page_is_read_back_and_a_mutated_one_yields_no_more_bytes_than_it_has() {
         let node = random.text();
         let given = random.list(4, |random| (random.text(), Bytes::from(random.text())));
         let given: Vec<_> = given.iter().map(|(key, value)| (key.as_str(), value)).collect();
-        let encoded = encode(&node, 3, &given);
+        let encoded = encode(&node, &SessionId::parse("s").unwrap(), 3, &given);
 
         let page = Page::decode(&entry(encoded.clone())).unwrap();
         let read: Vec<_> = page.entries.iter().map(|entry| (entry.key(), entry.value())).collect();

@@ -189,7 +189,7 @@ mod tests {
     use super::{Keys, PAGE_BYTES, Placement, Total, Values};
     use crate::registry::Registry;
     use crate::registry::record::encode;
-    use crate::spi::Capabilities;
+    use crate::spi::{Capabilities, SessionId};
 
     fn filled(count: usize, bytes: usize) -> Placement {
         let mut placement = Placement::default();
@@ -255,6 +255,7 @@ mod tests {
         for n in 0..10 {
             placement.put(key(n).into(), Bytes::new());
         }
+        let process = SessionId::parse(&"s".repeat(SessionId::MAX_BYTES)).unwrap();
         let mut fullest = 0;
         for bytes in (0..).step_by(10) {
             for n in 0..10 {
@@ -263,7 +264,7 @@ mod tests {
             if placement.is_uneven() {
                 break;
             }
-            fullest = encode(&"\u{1}".repeat(200), usize::MAX, &placement.entries_on(0)).len();
+            fullest = encode(&"\u{1}".repeat(200), &process, usize::MAX, &placement.entries_on(0)).len();
         }
         assert!((30_000..Capabilities::VALUE_BYTES).contains(&fullest), "{fullest}");
     }

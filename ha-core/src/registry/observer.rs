@@ -199,7 +199,7 @@ impl ViewState {
         if let Some(newest) = &newest
             && !planted(Bug::EntriesVanishByPage)
         {
-            ended.extend(begun.range(..newest.created));
+            ended.extend(self.pages.replaced_by(newest));
             if !self.outdated.contains(node)
                 && self.shown.get(node).is_some_and(|it| newest.has_lost_a_page_of(it))
             {

@@ -59,9 +59,23 @@ impl Pages {
 
     /// When each publication of `node` was created that has its first page.
     pub(super) fn begun(&self, node: &str) -> BTreeSet<Revision> {
+        self.first_pages(node).map(|page| page.created).collect()
+    }
+
+    /// When each publication was created that `later` replaces.
+    ///
+    /// A node has two processes for a while if they connect during a hold, or if the store loses its name.
+    /// Either may be the one that stays, so neither replaces the publications of the other.
+    pub(super) fn replaced_by(&self, later: &Publication) -> impl Iterator<Item = Revision> {
+        let later = &later.pages[&0];
+        let is_replaced = |page: &&Page| page.process == later.process && page.created < later.created;
+        self.first_pages(&later.node).filter(is_replaced).map(|page| page.created)
+    }
+
+    fn first_pages(&self, node: &str) -> impl Iterator<Item = &Page> {
         let pages = self.0.get(node).into_iter().flatten();
         let first = pages.filter(|(name, _)| record::split(name).is_some_and(|(_, index)| index == 0));
-        first.map(|(_, page)| page.created).collect()
+        first.map(|(_, page)| &**page)
     }
 
     /// The youngest publication of `node` that has all its initial pages.

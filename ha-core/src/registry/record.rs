@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::view::Entry;
 use crate::names::{Collection, Name};
-use crate::spi::{self, Revision};
+use crate::spi::{self, Revision, SessionId};
 use crate::stored::Kind;
 
 pub(super) fn collection(registry: &Name) -> Collection {
@@ -40,15 +40,18 @@ pub(super) fn size_in_page(key: &str, value: &[u8]) -> usize {
 #[derive(Serialize, Deserialize)]
 struct Header {
     node: String,
+    #[serde(default)]
+    process: Option<String>,
     initial: usize,
     /// The key of each entry, and the length of its value.
     entries: Vec<(String, usize)>,
 }
 
-/// The value of a page. `initial` is as in [`Page`].
-pub(super) fn encode(node: &str, initial: usize, entries: &[(&str, &Bytes)]) -> Bytes {
+/// The value of a page. `process` and `initial` are as in [`Page`].
+pub(super) fn encode(node: &str, process: &SessionId, initial: usize, entries: &[(&str, &Bytes)]) -> Bytes {
     let lengths = entries.iter().map(|(key, value)| ((*key).to_owned(), value.len())).collect();
-    let header = Header { node: node.to_owned(), initial, entries: lengths };
+    let header =
+        Header { node: node.to_owned(), process: Some(process.to_string()), initial, entries: lengths };
     let mut page = serde_json::to_vec(&header).unwrap_or_default();
     page.push(b'\n');
     for (_, value) in entries {
@@ -61,6 +64,8 @@ pub(super) fn encode(node: &str, initial: usize, entries: &[(&str, &Bytes)]) -> 
 #[derive(Debug)]
 pub(super) struct Page {
     pub(super) node: Arc<str>,
+    /// The first session in which its process has published. Pages of `22cda738` do not name it.
+    pub(super) process: Option<String>,
     pub(super) created: Revision,
     /// How many pages its publication began with.
     pub(super) initial: usize,
@@ -81,6 +86,12 @@ impl Page {
             let value = Bytes::copy_from_slice(values.split_off(..length)?);
             entries.push(Entry::of(key.into(), Arc::clone(&node), value));
         }
-        Some(Self { node, created: stored.created(), initial: header.initial, entries })
+        Some(Self {
+            node,
+            process: header.process,
+            created: stored.created(),
+            initial: header.initial,
+            entries,
+        })
     }
 }

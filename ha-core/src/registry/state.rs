@@ -22,7 +22,7 @@ use crate::engine::{Context, Input, Machine, Output, Pending, SessionState, inva
 use crate::error::{Effect, Error, ErrorKind};
 use crate::log;
 use crate::names::{Collection, Name};
-use crate::spi::{Change, Listing, Naming, Outcome, Page, Stamp, Txn, WatchEvent, WatchTarget};
+use crate::spi::{Change, Listing, Naming, Outcome, Page, SessionId, Stamp, Txn, WatchEvent, WatchTarget};
 use crate::time::Instant;
 
 /// The back-off after a transient failure.
@@ -54,6 +54,8 @@ pub(super) struct State {
     registry: Name,
     collection: Collection,
     node: Name,
+    /// The session of the first publication. It tells this process from another one of the node.
+    process: Option<SessionId>,
     sweep_limit: usize,
     session: SessionState,
     pending: Pending<Purpose>,
@@ -185,6 +187,7 @@ impl State {
             collection: record::collection(&registry),
             registry,
             node,
+            process: None,
             sweep_limit: operations_max.min(SWEEP_PAGES_MAX),
             session: SessionState::default(),
             pending: Pending::default(),
@@ -261,11 +264,13 @@ impl State {
         }
         let initial = self.placement.page_count();
         let name = context.unique_name(session);
+        self.process.get_or_insert_with(|| session.clone());
         self.publication = Some(Publication { name, initial, pages: Vec::new(), is_refused: false });
     }
 
     fn send_writes(&mut self, out: &mut Outputs) {
         let Some(publication) = &mut self.publication else { return };
+        let Some(process) = &self.process else { return };
         publication.pages.resize_with(self.placement.page_count(), StoredPage::default);
         let room = WRITES_MAX.saturating_sub(self.pending.iter().count());
         let mut due: Vec<_> = self.placement.versions().filter(|page| !publication.has(*page)).collect();
@@ -283,7 +288,7 @@ impl State {
                 stored.version = page.version;
                 continue;
             }
-            let value = record::encode(self.node.as_str(), publication.initial, &entries);
+            let value = record::encode(self.node.as_str(), process, publication.initial, &entries);
             let txn = match &stored.stamp {
                 Some(stamp) => Txn::new().update(stamp.clone(), value),
                 None => {

@@ -29,6 +29,7 @@ crate::case::cases! {
     a_shutdown_withdraws_the_entries_while_work_still_runs { guarantee: "G410" }
     entries_return_together_after_a_lost_session { guarantee: "G411", needs: [ENDS_SESSIONS] }
     a_page_that_was_deleted_by_hand_is_published_again { guarantee: "G411" }
+    entries_return_when_a_second_process_of_their_node_has_gone { guarantee: "G411" }
     a_change_that_the_store_forgot_is_made_again { guarantee: "G411", needs: [ROLLBACK] }
     withdrawn_entries_that_a_rollback_restores_are_deleted { guarantee: "G411", needs: [RECONCILIATION] }
     a_view_keeps_its_entries_until_their_node_has_had_time_to_return { guarantee: "G412", needs: [CUT] }
@@ -272,6 +273,22 @@ async fn a_page_that_was_deleted_by_hand_is_published_again(cx: Context) {
     };
     cx.until("all pages are replaced", 20, is_replaced).await;
     cx.until("all entries are back", 20, async || registry(&node).list("").await.unwrap().len() == 200).await;
+}
+
+async fn entries_return_when_a_second_process_of_their_node_has_gone(cx: Context) {
+    let (node, watching, judge) = (cx.node("node").await, cx.node("watching").await, cx.session().await);
+    let watched = registry(&watching);
+    registry(&node).publish("a", "first").await.unwrap();
+    until_shown(&cx, &watched, "", &["a@node=first"]).await;
+    // During a hold, two processes connect before either has the name. Without its entry, they do too.
+    let names = judge.all(&Collection::parse(&["_ha", "nodes", "node"]).unwrap()).await;
+    let identity = names.iter().find(|entry| entry.key().name().as_str() == "identity").unwrap();
+    judge.apply(Txn::new().delete(identity.stamp().clone())).await;
+    let second = cx.node("node").await;
+    registry(&second).publish("a", "second").await.unwrap();
+    until_shown(&cx, &watched, "", &["a@node=second"]).await;
+    second.shutdown(cx.ttl() * 10).await.in_time();
+    until_shown(&cx, &watched, "", &["a@node=first"]).await;
 }
 
 async fn a_change_that_the_store_forgot_is_made_again(cx: Context) {

@@ -117,6 +117,11 @@ fn the_turn_of_a_worker_that_crashes_late_may_wait_for_its_session() {
 }
 
 #[test]
+fn a_second_process_of_a_node_hides_its_entries_only_while_it_lives() {
+    seeds_pass(Subject::Registry, &[442_126_185_563_000_025]);
+}
+
+#[test]
 fn work_whose_task_is_dropped_keeps_no_key() {
     let mut settings = Settings::default();
     settings.condition = Some(Subject::Load);

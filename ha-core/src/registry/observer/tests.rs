@@ -10,14 +10,19 @@ use crate::engine::{Context, Input, Machine, Output};
 use crate::group::Grace;
 use crate::names::Name;
 use crate::registry::record;
-use crate::spi::{Change, Entry, Lineage, Revision, Stamp, WatchEvent};
+use crate::spi::{Change, Entry, Lineage, Revision, SessionId, Stamp, WatchEvent};
 use crate::time::Instant;
 
 /// The page `name` of a publication that began with `initial` pages. It has the one entry `key`.
 fn page(name: &str, created: u64, initial: usize, key: &str) -> Entry {
+    page_of("s", name, created, initial, key)
+}
+
+fn page_of(process: &str, name: &str, created: u64, initial: usize, key: &str) -> Entry {
+    let process = SessionId::parse(process).unwrap();
     let stored = record::collection(&Name::internal("r")).key(Name::internal(name));
     let stamp = Stamp::new(stored, Revision::new(created), Revision::new(created), Bytes::new());
-    Entry::new(stamp, record::encode("node", initial, &[(key, &Bytes::new())]), None)
+    Entry::new(stamp, record::encode("node", &process, initial, &[(key, &Bytes::new())]), None)
 }
 
 struct Watcher(ViewState);
@@ -83,6 +88,17 @@ fn a_new_publication_replaces_the_old_one_once_it_is_complete() {
         "the old one must not return"
     );
     assert_eq!(watcher.change(4, Change::Removed(old.stamp().clone())), "");
+}
+
+#[test]
+fn a_publication_of_an_earlier_session_returns_only_if_it_is_of_another_process() {
+    for (process, at_its_end) in [("s", "-b"), ("t", "+a-b")] {
+        let mut watcher = Watcher::new();
+        watcher.snapshot(1, &[page("s-1.0", 1, 1, "a")]);
+        let later = page_of(process, "t-1.0", 2, 1, "b");
+        assert_eq!(watcher.change(2, Change::Put(later.clone())), "-a+b");
+        assert_eq!(watcher.change(3, Change::Removed(later.stamp().clone())), at_its_end);
+    }
 }
 
 #[test]
